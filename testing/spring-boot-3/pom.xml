@@ -160,6 +160,11 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test-autoconfigure</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <scope>test</scope>
     </dependency>
@@ -214,6 +219,8 @@
           <systemPropertyVariables>
             <outbox.test.springBoot>${spring-boot.version}</outbox.test.springBoot>
             <outbox.test.skipRepeats>${test.skipRepeats}</outbox.test.skipRepeats>
+            <outbox.otel.folder>${project.build.directory}/opentelemetry</outbox.otel.folder>
+            <outbox.otel.agent>${project.build.directory}/opentelemetry/opentelemetry-javaagent.jar</outbox.otel.agent>
           </systemPropertyVariables>
         </configuration>
       </plugin>
@@ -244,6 +251,35 @@
                       <version>2.3.1.Final</version>
                       <type>tar.gz</type>
                       <classifier>all</classifier>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- For SpringAgentIT: the agent, and the API that Spring Boot 3.5 manages. -->
+                <id>opentelemetry</id>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <phase>pre-integration-test</phase>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/opentelemetry</outputDirectory>
+                  <stripVersion>true</stripVersion>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>io.opentelemetry.javaagent</groupId>
+                      <artifactId>opentelemetry-javaagent</artifactId>
+                      <version>${opentelemetry-javaagent.version}</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.opentelemetry</groupId>
+                      <artifactId>opentelemetry-api</artifactId>
+                      <version>1.49.0</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.opentelemetry</groupId>
+                      <artifactId>opentelemetry-context</artifactId>
+                      <version>1.49.0</version>
                     </artifactItem>
                   </artifactItems>
                 </configuration>

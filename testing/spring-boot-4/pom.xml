@@ -202,6 +202,7 @@
         <configuration>
           <testExcludes>
             <testExclude>**/AvroRegistryIT.java</testExclude>
+            <testExclude>**/DataJpaSliceIT.java</testExclude>
           </testExcludes>
         </configuration>
       </plugin>

@@ -98,7 +98,7 @@
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot</artifactId>
+      <artifactId>spring-boot-autoconfigure</artifactId>
       <version>${spring-boot.version}</version>
       <optional>true</optional>
     </dependency>

@@ -26,6 +26,7 @@ import org.springframework.util.ClassUtils;
       "org.outboxconnect.spring.internal.idempotent.IdempotentAutoConfiguration",
       "org.outboxconnect.spring.internal.inbox.InboxAutoConfiguration",
       "org.outboxconnect.spring.internal.operations.OperationsAutoConfiguration",
+      "org.outboxconnect.spring.internal.operations.ReactiveOperationsAutoConfiguration",
       "org.outboxconnect.spring.internal.producer.ProducerAutoConfiguration",
       "org.outboxconnect.spring.internal.publish.MongoPublishAutoConfiguration",
       "org.outboxconnect.spring.internal.publish.PublishAutoConfiguration",

@@ -1,12 +1,17 @@
 package org.outboxconnect.spring.internal;
 
 import java.lang.reflect.Method;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
 /** Converts an application's ID into a text that stays the same in every process and version. */
 public final class IdText {
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+
   private IdText() {}
 
   /** The subject begins the error message. */
@@ -30,6 +35,21 @@ public final class IdText {
           "%s of type %s has no toString() of its own, so it is not a stable key. [Hint: override toString(), or use a String, a UUID or a number]"
               .formatted(subject.get(), id.getClass().getName()));
     }
+    if (isGeneratedByKotlinOrLombok(id, text) && WARNED.add(id.getClass().getName())) {
+      LogFactory.getLog(IdText.class)
+          .warn(
+              "An ID of type %1$s is written as %2$s(…), with the names of the class and its properties, so a rename would change every key. [Hint: before the first event, use its value instead, or give it a toString() that returns only that, as in `override fun toString() = value.toString()`. If events have been published, write today's text in that method, because a new key moves an aggregate to another partition]"
+                  .formatted(id.getClass().getName(), id.getClass().getSimpleName()));
+    }
     return text;
+  }
+
+  /** Such a text has been a key since the first release, so it cannot be refused. */
+  private static boolean isGeneratedByKotlinOrLombok(Object id, String text) {
+    String opening = id.getClass().getSimpleName() + "(";
+    return !(id instanceof CharSequence)
+        && text.endsWith(")")
+        && text.contains("=")
+        && (text.startsWith(opening) || text.contains("." + opening));
   }
 }

@@ -9,6 +9,7 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.properties.BoundConfigurationProperties;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -59,6 +60,7 @@ public final class UnknownProperties implements SmartInitializingSingleton {
       if (source instanceof IterableConfigurationPropertySource names) {
         names.stream()
             .filter(name -> PREFIX.isAncestorOf(name) && !known.contains(letters(name)))
+            .filter(name -> !isEmpty(names, name)) // Boot does not record that it has bound those
             .filter(name -> !isEnvironment || OWN_GROUP.matcher(letters(name)).matches())
             .forEach(name -> unknown.add(name.toString()));
       }
@@ -68,6 +70,12 @@ public final class UnknownProperties implements SmartInitializingSingleton {
           "The starter has no properties %s, and ignores them. [Hint: check their spelling in docs/guides/spring-boot.md and spring-boot-consuming.md]"
               .formatted(unknown));
     }
+  }
+
+  private static boolean isEmpty(
+      ConfigurationPropertySource source, ConfigurationPropertyName name) {
+    ConfigurationProperty property = source.getConfigurationProperty(name);
+    return property != null && "".equals(property.getValue());
   }
 
   private static String letters(ConfigurationPropertyName name) {

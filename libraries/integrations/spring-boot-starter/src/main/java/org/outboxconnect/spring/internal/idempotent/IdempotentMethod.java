@@ -14,6 +14,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.spring.Idempotent;
 import org.outboxconnect.spring.internal.IdText;
+import org.outboxconnect.spring.internal.ReactiveWork;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
@@ -109,7 +110,7 @@ final class IdempotentMethod {
         || CompletionStage.class.isAssignableFrom(result)
         || ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null) {
       throw refusal(
-          "is asynchronous, so its work would outlive the transaction. [Hint: finish the work in the method, and return void]");
+          "is asynchronous, so its work would outlive the transaction. " + ReactiveWork.HINT);
     } else if (AnnotatedElementUtils.hasAnnotation(method, SendTo.class)
         || (result != void.class && AnnotatedElementUtils.hasAnnotation(beanClass, SendTo.class))
         || Message.class.isAssignableFrom(result)) {

@@ -30,6 +30,7 @@ import org.outboxconnect.client.consumer.RedriveResult;
 import org.outboxconnect.spring.InboxDeadLetters;
 import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.CurrentMessages;
+import org.outboxconnect.spring.internal.ReactiveWork;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 
@@ -64,6 +65,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   /** Adds a consumer, which the caller starts and stops. */
   synchronized ManagedConsumer register(Subscription subscription, int concurrency) {
+    ReactiveWork.warnIfPossible(subscription.name(), application);
     contexts.prepare(subscription.dispatch());
     List<Subscription> namesakes = named(subscription.name());
     for (Subscription other : namesakes) {

@@ -36,7 +36,7 @@ final class ConsumerSpans implements ConsumerRegistry.Tracing {
   public Optional<MessageHandler> around(String consumer, MessageHandler handler) {
     Tracer tracer = tracers.getIfUnique();
     Propagator propagator = propagators.getIfUnique();
-    return tracer == null || propagator == null
+    return tracer == null || tracer.equals(Tracer.NOOP) || propagator == null
         ? Optional.empty()
         : Optional.of(traced(tracer, propagator, consumer, handler));
   }

@@ -13,6 +13,7 @@ import org.apache.commons.logging.LogFactory;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.outboxconnect.client.consumer.InboxConsumer;
+import org.outboxconnect.spring.internal.ReactiveWork;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -154,7 +155,7 @@ final class InboxContainerFactory
     if (adapter instanceof AsyncRepliesAware replies && replies.isAsyncReplies()) {
       throw invalid(
           endpoint,
-          "is asynchronous, but must finish its work before it returns. [Hint: return void]");
+          "is asynchronous, but must finish its work before it returns. " + ReactiveWork.HINT);
     }
     if (adapter instanceof MessagingMessageListenerAdapter<?, ?> replying) {
       DeferredReplies.install(replying);

@@ -20,6 +20,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.EventId;
 import org.outboxconnect.spring.InboxEventListener;
 import org.outboxconnect.spring.internal.EventClass;
+import org.outboxconnect.spring.internal.ReactiveWork;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ClassUtils;
@@ -87,7 +88,7 @@ final class ListenerMethod {
     }
     if (declared.getReturnType() != void.class) {
       throw invalid(
-          "returns a value, but must finish its work before it returns. [Hint: return void]");
+          "returns a value, but must finish its work before it returns. " + ReactiveWork.HINT);
     }
   }
 

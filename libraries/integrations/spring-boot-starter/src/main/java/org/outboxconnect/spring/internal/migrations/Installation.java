@@ -49,6 +49,10 @@ final class Installation {
     }
   }
 
+  boolean isReadable() {
+    return isReadable;
+  }
+
   private void noteUnreadable(DataAccessException cause) {
     isReadable = false; // without migrations, an application may start before its database
     if (properties.getSchema() != null && properties.getMigrations().isEnabled()) {

@@ -45,6 +45,7 @@ public final class Migrations implements InitializingBean {
   private final boolean isInboxOptional;
 
   private final boolean runsRelay;
+  private boolean failsStart = true;
   private volatile boolean isOtherDatabase;
   private volatile boolean hasChangedOutbox;
 
@@ -62,8 +63,25 @@ public final class Migrations implements InitializingBean {
     this.properties = properties;
   }
 
+  /** Lets the application start if the migrations fail. */
+  public Migrations onlyWarning() {
+    failsStart = false;
+    return this;
+  }
+
   @Override
   public void afterPropertiesSet() {
+    try {
+      apply();
+    } catch (RuntimeException failure) {
+      if (failsStart) {
+        throw failure;
+      }
+      LOG.warn(failure.getMessage());
+    }
+  }
+
+  private void apply() {
     Installation installation = new Installation(dataSource, properties);
     isOtherDatabase = installation.isOtherDatabase();
     if (isOtherDatabase) {
@@ -72,7 +90,7 @@ public final class Migrations implements InitializingBean {
     }
     isInboxPlaced = properties.getSchema() != null && properties.getInbox().getSchema() == null;
     installation.locate();
-    if (properties.getMigrations().isEnabled()) {
+    if (properties.getMigrations().isEnabled() && (failsStart || installation.isReadable())) {
       migrateAll();
     }
     installation.checkTable();

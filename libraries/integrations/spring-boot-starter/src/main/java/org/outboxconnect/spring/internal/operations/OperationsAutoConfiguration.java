@@ -89,6 +89,11 @@ public final class OperationsAutoConfiguration {
       OutboxProperties properties,
       ObjectProvider<HousekeepingTask> others,
       Migrations unusedButAppliedFirst) {
+    return housekeeping(dataSource, properties, others);
+  }
+
+  static HousekeepingScheduler housekeeping(
+      DataSource dataSource, OutboxProperties properties, ObjectProvider<HousekeepingTask> others) {
     Duration interval = properties.getHousekeeping().getInterval();
     List<Job> jobs = new ArrayList<>();
     others.forEach(task -> jobs.add(new Job(interval, task)));

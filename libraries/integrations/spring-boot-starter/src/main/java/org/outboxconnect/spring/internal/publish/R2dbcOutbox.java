@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.spring.ReactiveOutbox;
+import org.springframework.dao.InvalidDataAccessResourceUsageException;
 import org.springframework.r2dbc.connection.ConnectionFactoryUtils;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionSynchronization;
@@ -97,10 +98,17 @@ final class R2dbcOutbox implements ReactiveOutbox {
             command ->
                 Flux.from(statement(connection, command).execute())
                     .concatMap(Result::getRowsUpdated))
-        .onErrorMap(
-            R2dbcException.class,
-            e -> ConnectionFactoryUtils.convertR2dbcException("Outbox", null, e))
+        .onErrorMap(R2dbcException.class, R2dbcOutbox::translate)
         .then(Mono.just(Events.ids(batch)));
+  }
+
+  private static RuntimeException translate(R2dbcException failure) {
+    boolean isMissing = String.valueOf(failure.getSqlState()).matches("42883|3F000");
+    return isMissing
+        ? new InvalidDataAccessResourceUsageException(
+            "Cannot publish: the database has no outbox at the name that the writer uses. [Hint: look for the starter's warning at the start; run outboxctl install, or correct outbox.schema or outbox.table]",
+            failure)
+        : ConnectionFactoryUtils.convertR2dbcException("Outbox", null, failure);
   }
 
   private static Statement statement(Connection connection, OutboxWriter.Command command) {

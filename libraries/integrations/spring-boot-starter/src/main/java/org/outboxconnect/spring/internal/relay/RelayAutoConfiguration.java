@@ -13,6 +13,7 @@ import org.outboxconnect.spring.internal.KafkaClientSettings;
 import org.outboxconnect.spring.internal.KafkaSendProperties;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.migrations.Migrations;
+import org.outboxconnect.spring.internal.migrations.PrivateDatabase;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -146,8 +147,13 @@ public final class RelayAutoConfiguration {
     } else if (dataSource != null) {
       builder.dataSource(dataSource);
     } else {
-      throw new IllegalStateException(
-          "outbox.relay.enabled is true, but the application has no primary DataSource. [Hint: set outbox.relay.url, username and password]");
+      PrivateDatabase database =
+          PrivateDatabase.of(context)
+              .orElseThrow(
+                  () ->
+                      new IllegalStateException(
+                          "outbox.relay.enabled is true, but the application has no primary DataSource. [Hint: set outbox.relay.url, username and password]"));
+      builder.url(database.url(), database.user(), database.password());
     }
     return builder;
   }

@@ -13,8 +13,8 @@ import org.springframework.core.env.Environment;
  * @param enabled Whether this application polls the outbox and publishes its events.
  * @param embedded Overrides outbox.relay.enabled, for an application that reads that property for a
  *     relay of its own.
- * @param url The relay's own database URL, for MongoDB, for R2DBC, or to bypass a transaction
- *     pooler. By default it uses the DataSource.
+ * @param url The relay's own database URL, for MongoDB, or to bypass a transaction pooler. By
+ *     default it uses the DataSource, or else the database of R2DBC.
  * @param username The user for that URL. The default is spring.datasource.username.
  * @param password The password for that URL. The default is spring.datasource.password.
  * @param instanceName The name that outboxctl status shows. The default is the host name and

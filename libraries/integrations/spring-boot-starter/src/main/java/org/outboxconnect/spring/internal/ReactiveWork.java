@@ -1,0 +1,37 @@
+package org.outboxconnect.spring.internal;
+
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.util.ClassUtils;
+
+/** Our listeners record an event in a JDBC transaction, which work through R2DBC does not join. */
+public final class ReactiveWork {
+
+  private static final String CONNECTION_FACTORY = "io.r2dbc.spi.ConnectionFactory";
+
+  private static final String SAFE_FORM =
+      "use a plain @KafkaListener that writes the inbox row in the reactive transaction, as in docs/guides/reactive.md#consume-an-event-once";
+
+  /** For a listener that returns a future or a publisher. */
+  public static final String HINT =
+      "[Hint: finish JDBC work in the method, and return void. Do not block() on R2DBC work, which commits separately, so that a retry applies it twice; for that, "
+          + SAFE_FORM
+          + "]";
+
+  private ReactiveWork() {}
+
+  /** Warns if the application has R2DBC, because nothing shows whether the listener uses it. */
+  public static void warnIfPossible(String consumer, ListableBeanFactory beans) {
+    ClassLoader loader = ReactiveWork.class.getClassLoader();
+    if (ClassUtils.isPresent(CONNECTION_FACTORY, loader)
+        && beans.getBeanNamesForType(
+                    ClassUtils.resolveClassName(CONNECTION_FACTORY, loader), true, false)
+                .length
+            > 0) {
+      LogFactory.getLog(ReactiveWork.class)
+          .warn(
+              "Consumer [%s] records its events in a blocking transaction, and the application also has a ConnectionFactory. What its listener writes through R2DBC commits separately, so a retry can apply it twice. [Hint: if it writes through R2DBC, %s]"
+                  .formatted(consumer, SAFE_FORM));
+    }
+  }
+}

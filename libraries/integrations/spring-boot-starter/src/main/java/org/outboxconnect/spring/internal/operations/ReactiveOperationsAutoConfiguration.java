@@ -1,0 +1,83 @@
+package org.outboxconnect.spring.internal.operations;
+
+import io.r2dbc.spi.ConnectionFactory;
+import javax.sql.DataSource;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.spring.internal.HousekeepingTask;
+import org.outboxconnect.spring.internal.OutboxProperties;
+import org.outboxconnect.spring.internal.migrations.Migrations;
+import org.outboxconnect.spring.internal.migrations.PrivateDatabase;
+import org.outboxconnect.spring.internal.relay.RelayProperties;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
+
+/** Migrations and housekeeping for an application that has R2DBC, and no DataSource. */
+@AutoConfiguration(
+    afterName = {
+      "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+      "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+      "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration",
+      "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration"
+    })
+@ConditionalOnClass(name = "org.springframework.r2dbc.connection.ConnectionFactoryUtils")
+@ConditionalOnSingleCandidate(ConnectionFactory.class)
+@ConditionalOnMissingBean(DataSource.class)
+@EnableConfigurationProperties(OutboxProperties.class)
+public final class ReactiveOperationsAutoConfiguration {
+
+  /** After Flyway, which refuses a schema that has tables but no history. */
+  @Bean
+  @Lazy(false)
+  @DependsOnDatabaseInitialization
+  @Nullable Migrations outboxMigrations(OutboxProperties properties, ApplicationContext context) {
+    PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
+    if (database == null) {
+      withoutConnection(properties);
+      return null;
+    }
+    Migrations migrations =
+        new Migrations(
+            database.dataSource(),
+            properties,
+            true,
+            RelayProperties.isEmbedded(context.getEnvironment()));
+    // Earlier releases started such an application without looking at its database.
+    return properties.getSchema() == null ? migrations.onlyWarning() : migrations;
+  }
+
+  private static void withoutConnection(OutboxProperties properties) {
+    if (properties.getSchema() != null && !properties.namesTable()) {
+      properties.setTable(properties.getSchema() + ".outbox");
+    }
+    if (properties.getMigrations().isEnabled()) {
+      LogFactory.getLog(ReactiveOperationsAutoConfiguration.class)
+          .warn(
+              "The outbox is neither installed nor cleaned up, because no JDBC URL of PostgreSQL follows from the R2DBC settings. [Hint: set spring.datasource.url, username and password, which create no DataSource beside R2DBC; or run outboxctl install and outboxctl cleanup yourself, and set outbox.migrations.enabled=false]");
+    }
+  }
+
+  @Bean
+  @ConditionalOnProperty(name = "outbox.housekeeping.enabled", matchIfMissing = true)
+  @Nullable HousekeepingScheduler outboxHousekeeping(
+      OutboxProperties properties,
+      ObjectProvider<HousekeepingTask> others,
+      ObjectProvider<Migrations> migrations,
+      ApplicationContext context) {
+    migrations.ifAvailable(applied -> {}); // they also find the table
+    return PrivateDatabase.of(context)
+        .map(
+            database ->
+                OperationsAutoConfiguration.housekeeping(database.dataSource(), properties, others))
+        .orElse(null);
+  }
+}

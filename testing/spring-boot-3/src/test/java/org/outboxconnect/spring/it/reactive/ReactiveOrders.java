@@ -1,0 +1,59 @@
+package org.outboxconnect.spring.it.reactive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.UUID;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.outboxconnect.spring.AggregateEvent;
+import org.outboxconnect.spring.AggregateId;
+import org.outboxconnect.spring.ReactiveOutbox;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.reactive.TransactionalOperator;
+import reactor.core.publisher.Mono;
+
+/** The example of docs/guides/reactive.md. */
+public class ReactiveOrders {
+
+  @Autowired DatabaseClient database;
+  @Autowired ReactiveOutbox outbox;
+  @Autowired TransactionalOperator transactions;
+
+  // sample: write
+  @AggregateEvent(aggregate = "order")
+  record OrderPlaced(@AggregateId String orderId) {}
+
+  @Transactional
+  public Mono<UUID> place(String orderId) {
+    return database
+        .sql("INSERT INTO orders (id) VALUES (:id)")
+        .bind("id", orderId)
+        .then()
+        .then(outbox.publish(new OrderPlaced(orderId)));
+  }
+
+  // sample: end
+
+  // sample: consume
+  @KafkaListener(topics = "${orders.topic}", groupId = "shipping")
+  void on(ConsumerRecord<String, String> event) {
+    UUID id = UUID.fromString(new String(event.headers().lastHeader("eventId").value(), UTF_8));
+    database
+        .sql("SELECT outbox_connect.inbox_first_time('shipping', :id)")
+        .bind("id", id)
+        .mapValue(Boolean.class)
+        .one()
+        .filter(isFirstTime -> isFirstTime)
+        .flatMap(firstTime -> ship(event.key()))
+        .as(transactions::transactional) // the inbox row and the shipment commit together
+        .block(); // Kafka's offset is committed only after that
+  }
+
+  // sample: end
+
+  public Mono<Void> ship(String orderId) {
+    return database.sql("INSERT INTO shipments (order_id) VALUES (:id)").bind("id", orderId).then();
+  }
+}
