@@ -14,7 +14,8 @@ import org.outboxconnect.client.OutboxWriter;
 @ApplicationScoped
 class Orders {
 
-  private static final OutboxWriter OUTBOX = OutboxWriter.builder().build();
+  private static final OutboxWriter OUTBOX =
+      OutboxWriter.builder().table("outbox_connect.outbox").build();
 
   @Inject EntityManager entities;
   @Inject DataSource dataSource;

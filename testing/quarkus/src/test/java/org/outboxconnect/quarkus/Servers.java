@@ -1,15 +1,12 @@
 package org.outboxconnect.quarkus;
 
 import io.quarkus.test.common.QuarkusTestResourceLifecycleManager;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.Map;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
-/** PostgreSQL with an outbox, and a broker. */
+/** An empty PostgreSQL, as Dev Services would start it, and a broker. */
 public class Servers implements QuarkusTestResourceLifecycleManager {
 
   private WorkFolder folder;
@@ -21,11 +18,8 @@ public class Servers implements QuarkusTestResourceLifecycleManager {
     folder = WorkFolder.create();
     postgres = PostgresServer.builder().setting("max_prepared_transactions", "10").start(folder);
     broker = KafkaBroker.start(folder);
-    try (Connection connection = postgres.connect()) {
-      SchemaScripts.OUTBOX.apply(connection);
-    } catch (SQLException failure) {
-      throw new IllegalStateException(failure);
-    }
+    broker.createTopic("order.events", 1);
+    broker.createTopic("invoice.events", 1);
     return Map.of(
         "quarkus.datasource.jdbc.url",
         postgres.jdbcUrl("postgres"),

@@ -1,0 +1,17 @@
+package org.outboxconnect.quarkus;
+
+import java.time.Instant;
+
+// sample: event
+interface ExportedEvent<I, P> {
+  I getAggregateId();
+
+  String getAggregateType();
+
+  String getType();
+
+  Instant getTimestamp();
+
+  P getPayload();
+}
+// sample: end
