@@ -77,6 +77,7 @@ public final class TracedJvm implements AutoCloseable {
             .option("-Dotel.metrics.exporter=none")
             .option("-Dotel.logs.exporter=none")
             .option("-Dotel.bsp.schedule.delay=100")
+            .option("-Djava.io.tmpdir=" + folder.folder("tmp")) // it is killed, and cannot clean up
             .option("-D" + PORT + "=" + port);
     for (Map.Entry<String, ?> property : systemProperties.entrySet()) {
       command = command.option("-D" + property.getKey() + "=" + property.getValue());

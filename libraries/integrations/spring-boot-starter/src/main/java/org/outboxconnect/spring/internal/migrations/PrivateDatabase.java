@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal.migrations;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.Option;
+import java.io.File;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -40,10 +41,13 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
    * application. It also prefers their login, which then owns what the migrations create.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
-    if (!ClassUtils.isPresent("io.r2dbc.spi.ConnectionFactory", context.getClassLoader())) {
-      return Optional.empty();
-    }
-    return R2dbc.find(context);
+    // Boot 4 has the second one only in its R2DBC module.
+    boolean hasR2dbc =
+        Stream.of(
+                "io.r2dbc.spi.ConnectionFactory",
+                "org.springframework.boot.r2dbc.OptionsCapableConnectionFactory")
+            .allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()));
+    return hasR2dbc ? R2dbc.find(context) : Optional.empty();
   }
 
   /** Opens a connection for each use. */
@@ -76,27 +80,46 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
                     environment.getProperty(names.get(2))));
   }
 
-  /** A separate class, because R2DBC is optional. */
-  private record R2dbc(ConnectionFactoryOptions options) {
+  /** Flyway's URL can name another schema than the application uses. */
+  private PrivateDatabase withSearchPath(String parameters) {
+    String[] addressAndQuery = (url + "?").split("\\?", -1);
+    String query =
+        Stream.concat(
+                Stream.of(addressAndQuery[1].split("&", -1))
+                    .filter(each -> !each.matches("currentSchema=.*|options=.*search_path.*")),
+                Stream.of(parameters))
+            .filter(each -> !each.isEmpty())
+            .collect(Collectors.joining("&"));
+    return new PrivateDatabase(addressAndQuery[0] + "?" + query, user, password);
+  }
 
+  /** A separate class, because R2DBC is optional. */
+  record R2dbc(ConnectionFactoryOptions options) {
+
+    /** Without its options, nothing shows the factory's search path, and so its outbox. */
     static Optional<PrivateDatabase> find(ApplicationContext context) {
-      ConnectionFactory factory = context.getBeanProvider(ConnectionFactory.class).getIfUnique();
-      if (factory == null) {
-        return Optional.empty();
+      return Optional.ofNullable(context.getBeanProvider(ConnectionFactory.class).getIfUnique())
+          .map(OptionsCapableConnectionFactory::unwrapFrom)
+          .flatMap(known -> new R2dbc(known.getOptions()).translate(context.getEnvironment()));
+    }
+
+    Optional<PrivateDatabase> translate(Environment environment) {
+      boolean hasPlainLogin =
+          Stream.of("user", "password")
+              .map(name -> options.getValue(Option.valueOf(name)))
+              .allMatch(value -> value == null || value instanceof CharSequence);
+      Optional<PrivateDatabase> database = configured(environment);
+      if (hasPlainLogin) {
+        Optional<String> configuredUrl = database.map(PrivateDatabase::url);
+        database =
+            jdbcUrl()
+                .or(() -> configuredUrl)
+                .map(
+                    url ->
+                        new PrivateDatabase(
+                            url, text("user").orElse(null), text("password").orElse(null)));
       }
-      Optional<PrivateDatabase> configured = configured(context.getEnvironment());
-      OptionsCapableConnectionFactory known = OptionsCapableConnectionFactory.unwrapFrom(factory);
-      if (known == null) {
-        return configured;
-      }
-      R2dbc r2dbc = new R2dbc(known.getOptions());
-      return r2dbc
-          .jdbcUrl()
-          .or(() -> configured.map(PrivateDatabase::url))
-          .map(
-              url ->
-                  new PrivateDatabase(
-                      url, r2dbc.text("user").orElse(null), r2dbc.text("password").orElse(null)));
+      return database.map(found -> found.withSearchPath(searchPath()));
     }
 
     /** Empty for what the JDBC driver would need in another form, such as a client certificate. */
@@ -106,40 +129,51 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
               .flatMap(name -> text(name).stream())
               .anyMatch(name -> name.matches("postgres(ql)?"));
       String host = text("host").orElse("");
-      if (!isPostgres
-          || host.isEmpty()
-          || host.contains(",")
-          || Stream.of("socket", "sslCert", "sslKey").anyMatch(name -> text(name).isPresent())) {
+      if (!isPostgres || host.isEmpty() || host.contains(",") || !hasPlainTransport()) {
         return Optional.empty();
       }
       return Optional.of(
           "jdbc:postgresql://%s:%s/%s?%s"
               .formatted(
-                  host,
-                  text("port").orElse("5432"),
-                  encode(text("database").orElse("")),
-                  parameters()));
+                  host, text("port").orElse("5432"), encode(text("database").orElse("")), tls()));
     }
 
-    private String parameters() {
+    /** R2DBC also finds a root certificate on the class path. */
+    private boolean hasPlainTransport() {
+      return Stream.of("socket", "sslCert", "sslKey").allMatch(name -> text(name).isEmpty())
+          && !sslMode().orElse("").equals("tunnel")
+          && text("sslRootCert").map(file -> new File(file).isFile()).orElse(true);
+    }
+
+    private Optional<String> sslMode() {
+      return text("sslMode")
+          .or(() -> text("sslmode"))
+          .map(mode -> mode.toLowerCase(Locale.ROOT).replace('_', '-'))
+          .or(() -> text("ssl").filter(Boolean::parseBoolean).map(isOn -> "verify-full"));
+    }
+
+    private String tls() {
       Map<String, String> parameters = new LinkedHashMap<>();
-      if (text("ssl").filter(Boolean::parseBoolean).isPresent()) {
-        parameters.put("sslmode", "verify-full");
-      }
-      text("sslMode")
-          .ifPresent(
-              mode -> parameters.put("sslmode", mode.toLowerCase(Locale.ROOT).replace('_', '-')));
+      sslMode().ifPresent(mode -> parameters.put("sslmode", mode));
       Optional<String> rootCertificate = text("sslRootCert");
       rootCertificate.ifPresent(file -> parameters.put("sslrootcert", file));
-      if (rootCertificate.isEmpty()
-          && parameters.getOrDefault("sslmode", "").startsWith("verify")) {
+      if (rootCertificate.isEmpty() && sslMode().orElse("").startsWith("verify")) {
         parameters.put(
             "sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory"); // the JVM's trust store
       }
-      text("schema")
-          .or(() -> text("currentSchema"))
+      return query(parameters);
+    }
+
+    private String searchPath() {
+      Map<String, String> parameters = new LinkedHashMap<>();
+      text("currentSchema")
+          .or(() -> text("schema"))
           .ifPresent(schema -> parameters.put("currentSchema", schema));
       text("options").ifPresent(settings -> parameters.put("options", serverOptions(settings)));
+      return query(parameters);
+    }
+
+    private static String query(Map<String, String> parameters) {
       return parameters.entrySet().stream()
           .map(parameter -> parameter.getKey() + "=" + encode(parameter.getValue()))
           .collect(Collectors.joining("&"));

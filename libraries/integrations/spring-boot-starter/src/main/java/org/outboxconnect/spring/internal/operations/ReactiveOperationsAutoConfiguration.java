@@ -2,6 +2,7 @@ package org.outboxconnect.spring.internal.operations;
 
 import io.r2dbc.spi.ConnectionFactory;
 import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.spring.internal.HousekeepingTask;
@@ -56,13 +57,14 @@ public final class ReactiveOperationsAutoConfiguration {
   }
 
   private static void withoutConnection(OutboxProperties properties) {
+    Log log = LogFactory.getLog(ReactiveOperationsAutoConfiguration.class);
     if (properties.getSchema() != null && !properties.namesTable()) {
-      properties.setTable(properties.getSchema() + ".outbox");
+      log.warn(
+          "outbox.schema has no effect, because nothing can look for an existing outbox. [Hint: unless it is on the search path, set outbox.table=SCHEMA.outbox]");
     }
     if (properties.getMigrations().isEnabled()) {
-      LogFactory.getLog(ReactiveOperationsAutoConfiguration.class)
-          .warn(
-              "The outbox is neither installed nor cleaned up, because no JDBC URL of PostgreSQL follows from the R2DBC settings. [Hint: set spring.datasource.url, username and password, which create no DataSource beside R2DBC; or run outboxctl install and outboxctl cleanup yourself, and set outbox.migrations.enabled=false]");
+      log.warn(
+          "The outbox is neither installed nor cleaned up, because no JDBC URL of PostgreSQL follows from the R2DBC settings. [Hint: if Boot builds the ConnectionFactory, set spring.datasource.url, username and password, which create no DataSource beside R2DBC; or run outboxctl install and outboxctl cleanup yourself, and set outbox.migrations.enabled=false]");
     }
   }
 
