@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,9 +18,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.client.consumer.InboxSource;
 import org.outboxconnect.spring.InboxEventListener;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.outboxconnect.spring.it.Servers;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -27,6 +30,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Mono;
@@ -171,6 +175,36 @@ class ReactiveServiceIT {
       assertThat(FailingOnce.HAS_FAILED).isTrue();
       assertThat(jdbc.queryForList("SELECT order_id FROM shipments", String.class))
           .containsExactly("o-1", "o-2");
+    }
+  }
+
+  static class Pruned {
+    // sample: prune
+    @Bean
+    InboxSource shipping(KafkaAdmin admin, @Value("${orders.topic}") String topic) {
+      Map<String, Object> kafka = new HashMap<>(admin.getConfigurationProperties());
+      kafka.put("group.id", "shipping");
+      return InboxSource.of("shipping", kafka, topic);
+    }
+    // sample: end
+  }
+
+  @Test
+  void should_prune_the_inbox_of_a_declared_source() {
+    Map<String, Object> properties = shop.propertiesOfExample();
+    properties.put("outbox.housekeeping.interval", "1s");
+
+    try (ConfigurableApplicationContext app = Servers.start(Pruned.class, properties)) {
+      assertThat(app.getBeansOfType(DataSource.class)).isEmpty();
+      jdbc.execute("SELECT outbox_connect.inbox_first_time('shipping', gen_random_uuid())");
+      assertThat(
+              jdbc.update(
+                  "UPDATE outbox_connect.inbox SET received_at = now() - interval '400 days'"))
+          .isOne();
+
+      await()
+          .atMost(GENEROUS)
+          .until(() -> jdbc.queryForList("SELECT FROM outbox_connect.inbox").isEmpty());
     }
   }
 

@@ -4,6 +4,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.propagation.Propagator;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.client.consumer.InboxListener;
@@ -11,6 +14,7 @@ import org.outboxconnect.micrometer.InboxMetrics;
 import org.outboxconnect.spring.internal.HousekeepingTask;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.outboxconnect.spring.internal.PayloadStoreProperties;
+import org.outboxconnect.spring.internal.migrations.PrivateDatabase;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -72,8 +76,14 @@ public class InboxAutoConfiguration {
       SpringTransactionRunner transactions,
       ListenerProperties properties,
       OutboxProperties outbox) {
-    return new InboxPruning(
-        context, registry, transactions::dataSources, properties.pruning(), outbox.getInbox());
+    Supplier<Set<DataSource>> databases =
+        () ->
+            context.getBeanNamesForType(DataSource.class).length > 0
+                ? transactions.dataSources()
+                : PrivateDatabase.of(context)
+                    .map(reactive -> Set.of(reactive.dataSource()))
+                    .orElseGet(transactions::dataSources);
+    return new InboxPruning(context, registry, databases, properties.pruning(), outbox.getInbox());
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -125,7 +125,7 @@ final class SpringTransactionRunner implements TransactionRunner {
     T bean = beans.getIfUnique();
     if (bean == null) {
       throw new IllegalStateException(
-          "Inbox listeners need exactly one %s bean. [Hint: configure spring.datasource.url, or mark the bean for the inbox's database @Primary]"
+          "Inbox listeners need exactly one %s bean. [Hint: configure spring.datasource.url, or mark the bean for the inbox's database @Primary; with R2DBC, define no DataSource, and consume as docs/guides/reactive.md shows]"
               .formatted(type));
     }
     return bean;

@@ -35,7 +35,7 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
     } else if (outboxes.length == 0) {
       throw new InvalidInputException(
           "outbox.kafka.topics is set, but there is no Outbox bean",
-          "define a primary DataSource, or add outbox-mongodb; R2DBC is not supported");
+          "define a primary DataSource, or add outbox-mongodb; with R2DBC, remove the property and publish with ReactiveOutbox");
     }
     hooks.hookBeans();
     hooks.topics().transaction();

@@ -77,6 +77,6 @@ public final class Events {
   static IllegalTransactionStateException noTransaction() {
     return new IllegalTransactionStateException(
         "Cannot publish: no transaction is active on the outbox's database. [Hint: publish inside the @Transactional method that changes your data, called through its Spring bean."
-            + " In a transaction callback or @TransactionalEventListener, use phase BEFORE_COMMIT, or @EventListener if an entity callback raises the event. The transaction must be that of the primary DataSource]");
+            + " In a transaction callback or @TransactionalEventListener, use phase BEFORE_COMMIT, or @EventListener if an entity callback raises the event. The transaction must be that of the primary DataSource, or for ReactiveOutbox of the primary ConnectionFactory]");
   }
 }

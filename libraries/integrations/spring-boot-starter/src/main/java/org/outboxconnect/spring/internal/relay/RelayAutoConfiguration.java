@@ -152,7 +152,7 @@ public final class RelayAutoConfiguration {
               .orElseThrow(
                   () ->
                       new IllegalStateException(
-                          "outbox.relay.enabled is true, but the application has no primary DataSource. [Hint: set outbox.relay.url, username and password]"));
+                          "outbox.relay.enabled is true, but the application has no primary DataSource, and no JDBC URL follows from its R2DBC settings. [Hint: set outbox.relay.url, username and password]"));
       builder.url(database.url(), database.user(), database.password());
     }
     return builder;
