@@ -15,43 +15,34 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
-    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
-    BEGIN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
-        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
-        RETURN ids;
-      END IF;
-      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
-      END IF;
-    END; END IF;
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -60,7 +51,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -74,16 +65,40 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
 
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
+  BEGIN
+    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+        RETURN ids;
+      END IF;
+      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END IF;
+  END;
+
+  -- The relay reads the insert from the WAL, so the row is deleted at once.
   DECLARE
     inserted_rows tid[];
     deleted bigint;
   BEGIN
-    -- A DELETE of its own each time: inside the first statement the rows would not be visible.
     IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
+      -- A safety copy keeps the event in case the slot is lost.
       WITH inserted AS (
         INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
         SELECT event.*, now()
@@ -103,21 +118,8 @@ BEGIN
       SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
 
       DELETE FROM public.outbox AS outbox WHERE outbox.ctid = ANY (inserted_rows);
-    ELSIF current_setting('transaction_isolation') <> 'serializable' THEN
-      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-      SELECT event.*, now()
-      FROM (
-        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
-        FROM (
-          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
-                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
-        ) AS given) AS event;
-
-      -- The way through the index makes PostgreSQL throw out what has been deleted in the page before it
-      -- is full: the next insert goes to the same page, not to a new one.
-      DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
-    ELSE
+    ELSIF current_setting('transaction_isolation') = 'serializable' THEN
+      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
       WITH inserted AS (
         INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
         SELECT event.*, now()
@@ -132,8 +134,22 @@ BEGIN
       SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
 
       DELETE FROM public.outbox AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    ELSE
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event;
+
+      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
     END IF;
 
+    -- A trigger or a rule can skip or change a row.
     GET DIAGNOSTICS deleted = ROW_COUNT;
     IF deleted <> cardinality(ids) THEN
       PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, deleted::bigint);
@@ -148,11 +164,99 @@ CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id
  LANGUAGE plpgsql
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
 BEGIN
-  RETURN (public.outbox_write(
-    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
-    ARRAY[headers::text]))[1];
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_write(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
+  BEGIN
+    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
+        RETURN id;
+      END IF;
+      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END IF;
+  END;
+
+  -- The relay reads the insert from the WAL, so the row is deleted at once.
+  DECLARE
+    inserted_rows tid[];
+    deleted bigint;
+  BEGIN
+    IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
+      -- A safety copy keeps the event in case the slot is lost.
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event
+        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
+      stored AS (
+        INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), pg_current_wal_insert_lsn(),
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM inserted AS copied)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = inserted_rows[1];
+    ELSIF current_setting('transaction_isolation') = 'serializable' THEN
+      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event
+        RETURNING outbox.ctid AS row)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = inserted_rows[1];
+    ELSE
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event;
+
+      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      DELETE FROM public.outbox AS outbox WHERE outbox.id = $6;
+    END IF;
+
+    -- A trigger or a rule can skip or change a row.
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    IF deleted <> 1 THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, 1::bigint, deleted);
+    END IF;
+    RETURN id;
+  END;
 END
 $function$;
 
@@ -196,30 +300,34 @@ CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[]
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_emit', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_emit', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_emit', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_emit', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -228,7 +336,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -242,9 +350,13 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
+
   RETURN public.outbox_write(ids, aggregate_types, aggregate_ids, event_types, payloads, headers);
 END
 $function$;
@@ -254,11 +366,33 @@ CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id 
  LANGUAGE plpgsql
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
 BEGIN
-  RETURN (public.outbox_emit(
-    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
-    ARRAY[headers::text]))[1];
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_emit(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  RETURN public.outbox_write(aggregate_type, aggregate_id, event_type, payload, headers, id);
 END
 $function$;
 
@@ -301,30 +435,34 @@ CREATE OR REPLACE FUNCTION public.outbox_append(ids uuid[], aggregate_types text
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_append', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_append', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_append', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_append', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -333,7 +471,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -347,7 +485,10 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
 
@@ -366,6 +507,7 @@ BEGIN
       RETURNING outbox.position)
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
 
+    -- A trigger or a rule can skip a row.
     IF cardinality(positions) <> cardinality(ids) THEN
       PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, cardinality(positions)::bigint);
     END IF;
@@ -379,11 +521,46 @@ CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_i
  LANGUAGE plpgsql
  SECURITY DEFINER
  SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
 BEGIN
-  RETURN (public.outbox_append(
-    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
-    ARRAY[headers::text]))[1];
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_append(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+      SELECT id, aggregate_type, aggregate_id, event_type, payload, headers
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    -- A trigger or a rule can skip a row.
+    IF cardinality(positions) <> 1 THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, 1::bigint, cardinality(positions)::bigint);
+    END IF;
+    RETURN positions[1];
+  END;
 END
 $function$;
 
@@ -429,43 +606,34 @@ CREATE OR REPLACE FUNCTION public.outbox_emit(ids uuid[], aggregate_types text[]
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_emit', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_emit', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
-    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
-    BEGIN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
-        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
-        RETURN ids;
-      END IF;
-      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
-      END IF;
-    END; END IF;
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_emit', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_emit', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -474,7 +642,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -488,19 +656,42 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
 
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
-    PERFORM coalesce(
-      public.outbox_refuse_null('public', 'outbox', CASE
+    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+        RETURN ids;
+      END IF;
+      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END IF;
+  END;
+
+  -- The message is emitted only if the event meets the rules of the table.
+  PERFORM coalesce(
+      public.outbox_refuse_null('public'::text, 'outbox'::text, CASE
         WHEN aggregate_type IS NULL THEN 'aggregate_type'
         WHEN aggregate_id IS NULL THEN 'aggregate_id'
         WHEN event_type IS NULL THEN 'event_type'
         WHEN payload IS NULL THEN 'payload'
       END),
-      public.outbox_refuse('public', 'outbox', CASE
+      public.outbox_refuse('public'::text, 'outbox'::text, CASE
         WHEN (((aggregate_id COLLATE "C") ~ '[^[:space:]]'::text)) IS FALSE THEN 'outbox_aggregate_id_not_blank'
         WHEN (((aggregate_type COLLATE "C") !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'::text)) IS FALSE THEN 'outbox_aggregate_type_topic_characters'
         WHEN ((length(aggregate_type) <= 242)) IS FALSE THEN 'outbox_aggregate_type_topic_length'
@@ -514,22 +705,28 @@ BEGIN
         '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
         ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
         ',"headers":', headers, ',"payload":', payload, '}')))
+  FROM (
+    SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
     FROM (
-      SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
-      FROM (
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
                given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
         FROM (
           SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
                  unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
         ) AS given) AS event
-      OFFSET 0 -- parses each payload once, and not once for each rule
-    ) AS event;
-    -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
-    -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
-    PERFORM setval('public.outbox_separator', 1);
-    IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
-      INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+    OFFSET 0 -- parses each payload once, and not once for each rule
+  ) AS event;
+
+  -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
+  -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
+  DECLARE
+    separator bigint;
+  BEGIN
+    separator := setval('public.outbox_separator', 1);
+  END;
+  IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
+    -- A safety copy keeps the event in case the slot is lost.
+    INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
         SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), pg_current_wal_insert_lsn(),
                pg_backend_pid(), clock_timestamp(), copied.id, copied.event
         FROM (SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM (
@@ -539,10 +736,107 @@ BEGIN
           SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
                  unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
         ) AS given) AS event) AS message) AS copied;
-    END IF;
+  END IF;
+  RETURN ids;
+END
+$function$;
 
-    RETURN ids;
+CREATE OR REPLACE FUNCTION public.outbox_emit(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_emit(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
+  BEGIN
+    IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
+        RETURN id;
+      END IF;
+      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END IF;
   END;
+
+  -- The message is emitted only if the event meets the rules of the table.
+  DECLARE
+    created_at timestamptz := now();
+    published_at timestamptz;
+    "position" bigint;
+    message_end pg_lsn;
+  BEGIN
+    IF (CASE
+        WHEN aggregate_type IS NULL THEN 'aggregate_type'
+        WHEN aggregate_id IS NULL THEN 'aggregate_id'
+        WHEN event_type IS NULL THEN 'event_type'
+        WHEN payload IS NULL THEN 'payload'
+        WHEN (((aggregate_id COLLATE "C") ~ '[^[:space:]]'::text)) IS FALSE THEN 'outbox_aggregate_id_not_blank'
+        WHEN (((aggregate_type COLLATE "C") !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'::text)) IS FALSE THEN 'outbox_aggregate_type_topic_characters'
+        WHEN ((length(aggregate_type) <= 242)) IS FALSE THEN 'outbox_aggregate_type_topic_length'
+        WHEN (((event_type COLLATE "C") ~ '[^[:space:]]'::text)) IS FALSE THEN 'outbox_event_type_not_blank'
+        WHEN ((NOT jsonb_path_exists(headers, '$.keyvalue()."key"?(@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")'::jsonpath, silent => true))) IS FALSE THEN 'outbox_headers_not_reserved'
+        WHEN ((jsonb_typeof(headers) = 'object'::text)) IS FALSE THEN 'outbox_headers_object'
+        WHEN ((((octet_length(aggregate_id) + octet_length(event_type)) + octet_length((headers)::text)) <= 65536)) IS FALSE THEN 'outbox_key_and_headers_size'
+        WHEN ((octet_length((payload)::text) <= CASE WHEN (headers ? '__connect.outbox.payload'::text) THEN 1200002 ELSE 900000 END)) IS FALSE THEN 'outbox_payload_size'
+      END) IS NOT NULL
+    THEN
+      RETURN (public.outbox_emit(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1]; -- the array form says why it refuses the event
+    END IF;
+    message_end := pg_logical_emit_message(true, 'outbox.public.outbox', concat(
+        '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
+        ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
+        ',"headers":', headers, ',"payload":', payload, '}'));
+  END;
+
+  -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
+  -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
+  DECLARE
+    separator bigint;
+  BEGIN
+    separator := setval('public.outbox_separator', 1);
+  END;
+  IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
+    -- A safety copy keeps the event in case the slot is lost.
+    INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), pg_current_wal_insert_lsn(),
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM (SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event) AS message) AS copied;
+  END IF;
+  RETURN id;
 END
 $function$;
 
@@ -559,43 +853,34 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND current_setting('outbox.relay_ddc0ac477186a09b', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
-    IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = (CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END)) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := (CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END);
-    BEGIN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
-        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
-        RETURN ids;
-      END IF;
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
-      END IF;
-    END; END IF;
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -604,7 +889,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -618,30 +903,40 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
 
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
+  BEGIN
+    IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = moment) IS NOT TRUE THEN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
+        RETURN ids;
+      END IF;
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END IF;
+  END;
+
+  -- The relay reads the insert from the WAL, so the row is deleted at once.
   DECLARE
     inserted_rows tid[];
     deleted bigint;
   BEGIN
-    -- A DELETE of its own each time: inside the first statement the rows would not be visible.
-    IF current_setting('transaction_isolation') <> 'serializable' THEN
-      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-      SELECT event.*, now()
-      FROM (
-        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
-        FROM (
-          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
-                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
-        ) AS given) AS event;
-
-      -- The way through the index makes PostgreSQL throw out what has been deleted in the page before it
-      -- is full: the next insert goes to the same page, not to a new one.
-      DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
-    ELSE
+    IF current_setting('transaction_isolation') = 'serializable' THEN
+      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
       WITH inserted AS (
         INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
         SELECT event.*, now()
@@ -656,13 +951,113 @@ BEGIN
       SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
 
       DELETE FROM public.outbox AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+    ELSE
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given) AS event;
+
+      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
     END IF;
 
+    -- A trigger or a rule can skip or change a row.
     GET DIAGNOSTICS deleted = ROW_COUNT;
     IF deleted <> cardinality(ids) THEN
       PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, deleted::bigint);
     END IF;
     RETURN ids;
+  END;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_write(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
+  BEGIN
+    IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = moment) IS NOT TRUE THEN
+      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
+        RETURN id;
+      END IF;
+      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      END IF;
+    END IF;
+  END;
+
+  -- The relay reads the insert from the WAL, so the row is deleted at once.
+  DECLARE
+    inserted_rows tid[];
+    deleted bigint;
+  BEGIN
+    IF current_setting('transaction_isolation') = 'serializable' THEN
+      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
+      WITH inserted AS (
+        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event
+        RETURNING outbox.ctid AS row)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = inserted_rows[1];
+    ELSE
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
+        SELECT event.*, now()
+        FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event;
+
+      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      DELETE FROM public.outbox AS outbox WHERE outbox.id = $6;
+    END IF;
+
+    -- A trigger or a rule can skip or change a row.
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    IF deleted <> 1 THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, 1::bigint, deleted);
+    END IF;
+    RETURN id;
   END;
 END
 $function$;
@@ -680,30 +1075,34 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -712,7 +1111,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -726,11 +1125,52 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
+
   PERFORM public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers);
   RETURN ids;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_write(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  PERFORM ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)];
+  RETURN id;
 END
 $function$;
 
@@ -747,30 +1187,34 @@ CREATE OR REPLACE FUNCTION public.outbox_write(ids uuid[], aggregate_types text[
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_write', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_write', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -779,7 +1223,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -793,11 +1237,52 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
+
   PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
   RETURN ids;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_write(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS uuid
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET stats_fetch_consistency TO 'none'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_write(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
+  RETURN id;
 END
 $function$;
 
@@ -812,30 +1297,34 @@ CREATE OR REPLACE FUNCTION public.outbox_append(ids uuid[], aggregate_types text
 AS $function$-- Made by outbox_create; a change is lost when it is called again.
 #variable_conflict use_column
 BEGIN
-  IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)]) AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND true) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', 'outbox_append', ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          'outbox_append', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
-
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', 'outbox_append', ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
   END IF;
 
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        'outbox_append', ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, public.outbox_uuidv7()) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
   IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
     members jsonb;
     topic text;
@@ -844,7 +1333,7 @@ BEGIN
       members := headers[i]::jsonb;
       topic := members ->> '__connect.outbox.topic';
       CONTINUE WHEN topic IS NULL;
-      IF NOT (topic LIKE ANY ('{}'::text[])) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
+      IF NOT (topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249) THEN
         RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
           MESSAGE = concat('public.outbox', ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
           HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
@@ -858,7 +1347,10 @@ BEGIN
 
   IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = 'public.outbox does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat('public.outbox', ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
     END IF;
   END IF;
 
@@ -877,11 +1369,63 @@ BEGIN
       RETURNING outbox.position)
     SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
 
+    -- A trigger or a rule can skip a row.
     IF cardinality(positions) <> cardinality(ids) THEN
       PERFORM public.outbox_refuse_trigger('public.outbox'::text, cardinality(ids)::bigint, cardinality(positions)::bigint);
     END IF;
+    -- The slot is retired, so the next relay has to read these rows from the table.
     PERFORM public.outbox_flag_fallback('public.outbox'::regclass, positions, ids, aggregate_ids, true);
     RETURN positions;
+  END;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION public.outbox_append(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}'::jsonb, id uuid DEFAULT NULL::uuid)
+ RETURNS bigint
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'pg_catalog', 'pg_temp'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$-- Made by outbox_create; a change is lost when it is called again.
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+    id := coalesce(id, public.outbox_uuidv7());
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF topic LIKE ANY ('{}'::text[]) AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > 900300) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF current_setting('transaction_read_only') = 'on' OR headers ?| '{__connect.outbox.topic, __connect.outbox.payload}'::text[] THEN
+      RETURN (public.outbox_append(ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]))[1];
+    END IF;
+  END IF;
+
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
+      SELECT id, aggregate_type, aggregate_id, event_type, payload, headers
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    -- A trigger or a rule can skip a row.
+    IF cardinality(positions) <> 1 THEN
+      PERFORM public.outbox_refuse_trigger('public.outbox'::text, 1::bigint, cardinality(positions)::bigint);
+    END IF;
+    -- The slot is retired, so the next relay has to read these rows from the table.
+    PERFORM public.outbox_flag_fallback('public.outbox'::regclass, positions, ARRAY[id], ARRAY[aggregate_id], true);
+    RETURN positions[1];
   END;
 END
 $function$;

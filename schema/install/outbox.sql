@@ -829,6 +829,96 @@ COMMENT ON FUNCTION outbox_create_overload(regclass, text, text, text, text, tex
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges.
+CREATE FUNCTION outbox_create_writer(
+  entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
+) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  class CONSTANT pg_class := (SELECT pg_class FROM pg_class WHERE oid = entry.outbox_table);
+  plain_name CONSTANT text := class.relname || suffix;
+  name CONSTANT text := format('%s.%I', class.relnamespace::regnamespace, plain_name);
+  parts CONSTANT jsonb := outbox_home.outbox_template_parts(entry.outbox_table, is_row_form)
+    || jsonb_build_object('function', name, 'function_literal', quote_literal(plain_name));
+  stranger regprocedure;
+  signature text;
+  parameters text;
+  result text;
+  body text;
+  is_new boolean;
+BEGIN
+  -- Also one of other types would be called in place of ours, if it fits a caller's arguments better. And
+  -- one of ours that belongs to somebody else would stay theirs.
+  SELECT oid::regprocedure INTO stranger
+  FROM pg_proc
+  WHERE pronamespace = class.relnamespace AND proname = plain_name AND (position(made_here IN prosrc) = 0 OR proowner <> class.relowner)
+  LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_function',
+      MESSAGE = format('Function %s exists, and was not created by outbox_create or does not belong to %s.', stranger, class.relowner::regrole),
+      HINT = format('Outbox %s needs that name: choose another name for the table, or rename that function.', entry.outbox_table);
+  END IF;
+
+  IF is_row_form THEN
+    signature := name || '(text, text, text, jsonb, jsonb, uuid)';
+    -- They are named as the columns, so that they can be given by name, and the table's constraints can refer to them.
+    parameters := $sql$aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$;
+    result := element_type::text;
+    body := outbox_home.outbox_template_row_form(entry, parts, statements);
+    purpose := 'Writes one event. ' || purpose;
+  ELSE
+    signature := name || '(uuid[], text[], text[], text[], text[], text[])';
+    parameters := 'ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[]';
+    result := element_type::text || '[]';
+    body := outbox_home.outbox_template_array_form(entry, parts, statements);
+    purpose := 'Writes events in array order. ' || purpose;
+  END IF;
+
+  is_new := to_regprocedure(signature) IS NULL;
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s(%s) RETURNS %s LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp %s AS %L',
+    name, parameters, result, settings, made_here || body);
+  EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, purpose || ' A NULL ID becomes a UUIDv7, and NULL headers become {}.');
+  IF is_new THEN
+    IF class.relowner NOT IN (SELECT oid FROM pg_roles WHERE rolname = current_user) THEN
+      EXECUTE format('ALTER FUNCTION %s OWNER TO %s', signature, class.relowner::regrole);
+    END IF;
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', signature);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_writer(outbox_registry, text, boolean, regtype, text, text, text) IS
+  'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- It reads only the template for placeholders, so a part can contain any text of the user's.
+CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
+LANGUAGE plpgsql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  pieces text[] := regexp_split_to_array(template, '[{][{]|[}][}]');
+BEGIN
+  FOR i IN 2 .. cardinality(pieces) BY 2 LOOP
+    IF parts ->> pieces[i] IS NULL THEN
+      RAISE internal_error USING MESSAGE = format('A template of the write functions has no value for "%s".', pieces[i]);
+    END IF;
+    pieces[i] := parts ->> pieces[i];
+  END LOOP;
+  RETURN array_to_string(pieces, '');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_fill(text, jsonb) IS 'Private: replaces each {{name}} in a template with that member of parts.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- The qualified name of the function that writes to an outbox in the given mode.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
@@ -1003,272 +1093,58 @@ DECLARE
   outbox CONSTANT regclass := entry.outbox_table;
   -- A partitioned outbox has no _write, because ctid is not unique across partitions.
   has_write CONSTANT boolean := (SELECT relkind = 'r' FROM pg_class WHERE oid = outbox);
-  new_id CONSTANT regprocedure := $name$outbox_home.outbox_uuidv7()$name$;
-  refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
-  events CONSTANT text := outbox_home.outbox_template_events();
+  -- Every shard would send every message, and a message cannot be checked against columns that it lacks.
+  has_messages CONSTANT boolean :=
+    entry.messages_until = 'infinity' AND entry.shards = 1 AND outbox_home.outbox_template_emit_refusal(outbox) IS NULL;
   generic_plans CONSTANT text := 'SET plan_cache_mode = force_generic_plan';
   -- Otherwise a long transaction keeps seeing the slot's statistics as it first read them.
   settings CONSTANT text := generic_plans
     || CASE WHEN current_setting('server_version_num')::integer >= 150000 THEN ' SET stats_fetch_consistency = none' ELSE '' END;
-  defaults CONSTANT text := ' A NULL ID becomes a UUIDv7, and NULL headers become {}.';
-  keep_row CONSTANT text := format(E'  PERFORM %s;\n  RETURN ids;', outbox_home.outbox_template_call(outbox, '_append'::text));
-  refuse_binary CONSTANT text := CASE WHEN outbox_home.outbox_accepts_binary(entry) THEN '' ELSE format($template$
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
-    IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
-      RAISE EXCEPTION USING ERRCODE = 'feature_not_supported', MESSAGE = %L, HINT = %L;
-    END IF;
-  END IF;
-$template$,
-    format('%s does not accept binary payloads or tombstones, because its relay has not declared that it carries them.', outbox),
-    'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.') END;
-  checks CONSTANT text := outbox_home.outbox_template_topics(outbox) || refuse_binary;
-  known text := 'true';
-  slot_check text := '';
-  append_body text := outbox_home.outbox_template_append(outbox, events, refuse_trigger);
-  write_body text;
-  emit_body text;
+  is_row_form boolean;
+  parts jsonb;
+  keep_rows text;
+  slot_check text;
+  write text;
+  emit text;
 BEGIN
-  IF entry.relay = 'polling' THEN
-    write_body := keep_row;
-  ELSIF entry.relay = 'switching' OR entry.retired_after IS NOT NULL THEN
-    write_body := format(E'  %s\n  RETURN ids;', outbox_home.outbox_template_fallback(outbox));
-    IF entry.retired_after IS NOT NULL THEN
-      append_body := replace(append_body, '    RETURN positions;', format(
-        E'    PERFORM %s(%L::regclass, positions, ids, aggregate_ids, true);\n    RETURN positions;',
-        $name$outbox_home.outbox_flag_fallback$name$, outbox));
-    END IF;
-  ELSE
-    SELECT template.known, template.look INTO STRICT known, slot_check
-    FROM (
-      SELECT array_agg(slot_name ORDER BY shard) AS slots, array_agg(publication_name ORDER BY shard) AS publications,
-             array_agg(row_filter ORDER BY shard) AS filters
-      FROM outbox_home.outbox_shards WHERE outbox_table = outbox
-    ) AS shards, outbox_home.outbox_template_relay(outbox, slots, publications, filters) AS template;
-    write_body := CASE WHEN has_write THEN outbox_home.outbox_template_write(outbox, events, refuse_trigger) ELSE keep_row END;
-    -- Every shard would send every message, and a message cannot be checked against columns that it lacks.
-    IF entry.messages_until = 'infinity' AND entry.shards = 1 AND outbox_home.outbox_template_emit_refusal(outbox) IS NULL THEN
-      emit_body := outbox_home.outbox_template_emit(
-        outbox, events, $name$outbox_home.outbox_refuse_null(text, text, text)$name$::regprocedure::regproc,
-        $name$outbox_home.outbox_refuse(text, text, text)$name$::regprocedure::regproc);
-    END IF;
-  END IF;
+  FOREACH is_row_form IN ARRAY ARRAY[false, true] LOOP
+    parts := outbox_home.outbox_template_parts(outbox, is_row_form);
+    parts := parts || jsonb_build_object('write_fallback', outbox_home.outbox_fill(
+      'PERFORM {{flag_fallback}}({{table_literal}}::regclass, {{call_append}}, {{ids}}, {{aggregate_ids}}, false);'::text, parts));
+    keep_rows := outbox_home.outbox_fill(E'\n  PERFORM {{call_append}};\n  RETURN {{id_result}};'::text, parts);
+    emit := NULL;
 
-  PERFORM outbox_home.outbox_create_function(
-    outbox, '_append'::text, 'bigint'::regtype, generic_plans, 'true'::text, ''::text, checks || append_body, new_id,
-    'RETAINED: the row stays. Returns the position, or an array of positions.' || defaults);
-  IF has_write THEN
-    PERFORM outbox_home.outbox_create_function(
-      outbox, '_write'::text, 'uuid'::regtype, 'SET enable_seqscan = off ' || settings, known, slot_check, checks || write_body, new_id,
-      'TRANSIENT: the row is deleted at once if a CDC relay will read it from the WAL, and stays otherwise. Returns the event ID, or an array of IDs.' || defaults);
-    IF emit_body IS NULL THEN
-      known := 'true';
-      slot_check := '';
-      emit_body := format('  RETURN %s;', outbox_home.outbox_template_call(outbox, '_write'::text));
+    IF entry.relay = 'polling' THEN
+      write := keep_rows;
+    ELSIF entry.relay = 'switching' OR entry.retired_after IS NOT NULL THEN
+      write := outbox_home.outbox_fill(E'\n  {{write_fallback}}\n  RETURN {{id_result}};'::text, parts);
+    ELSE
+      slot_check := outbox_home.outbox_template_slot_check(outbox, parts);
+      write := slot_check || CASE WHEN has_write THEN outbox_home.outbox_template_transient(outbox, parts) ELSE keep_rows END;
+      IF has_messages THEN
+        emit := slot_check || outbox_home.outbox_template_message(outbox, parts, is_row_form);
+      END IF;
     END IF;
-  END IF;
-  PERFORM outbox_home.outbox_create_function(
-    outbox, '_emit'::text, 'uuid'::regtype, settings, known, slot_check, checks || coalesce(emit_body, write_body), new_id,
-    'WAL_MESSAGE: a logical decoding message if the relay reads them, the outbox has one shard and its constraints use only the standard columns. Otherwise a row, which stays if the outbox is partitioned. Returns the event ID, or an array of IDs. A message is not checked for a duplicate ID.' || defaults);
+    IF emit IS NULL THEN
+      emit := CASE WHEN has_write THEN outbox_home.outbox_fill(E'\n  RETURN {{call_write}};'::text, parts) ELSE write END;
+    END IF;
+
+    PERFORM outbox_home.outbox_create_writer(
+      entry, '_append'::text, is_row_form, 'bigint'::regtype, generic_plans, outbox_home.outbox_template_retained(entry, parts),
+      'RETAINED: the row stays. Returns the position, or an array of positions.'::text);
+    IF has_write THEN
+      PERFORM outbox_home.outbox_create_writer(
+        entry, '_write'::text, is_row_form, 'uuid'::regtype, 'SET enable_seqscan = off ' || settings, write,
+        'TRANSIENT: the row is deleted at once if a CDC relay will read it from the WAL, and stays otherwise. Returns the event ID, or an array of IDs.'::text);
+    END IF;
+    PERFORM outbox_home.outbox_create_writer(
+      entry, '_emit'::text, is_row_form, 'uuid'::regtype, settings, emit,
+      'WAL_MESSAGE: a logical decoding message if the relay reads them, the outbox has one shard and its constraints use only the standard columns. Otherwise a row, which stays if the outbox is partitioned. Returns the event ID, or an array of IDs. A message is not checked for a duplicate ID.'::text);
+  END LOOP;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_generate_writers(outbox_registry) IS 'Private: part of outbox_regenerate.';
-
--- A query for the templates: the events in array order. Several unnest in one list run in step, and
--- cheaper than the same in FROM.
-CREATE FUNCTION outbox_template_events() RETURNS text
-LANGUAGE sql IMMUTABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT $template$
-        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
-               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
-        FROM (
-          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
-                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
-        ) AS given$template$
-$function$;
-
-COMMENT ON FUNCTION outbox_template_events() IS 'Part of outbox_create.';
-
--- RETAINED: the rows stay until housekeeping removes them.
-CREATE FUNCTION outbox_template_append(outbox regclass, events text, refuse_trigger regproc) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT format($template$
-  DECLARE
-    positions bigint[];
-  BEGIN
-    WITH inserted AS (
-      INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers)
-      %2$s
-      RETURNING outbox.position)
-    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
-
-    IF cardinality(positions) <> cardinality(ids) THEN
-      %3$s
-    END IF;
-    RETURN positions;
-  END;$template$, outbox, events, outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'cardinality(positions)'::text))
-$function$;
-
-COMMENT ON FUNCTION outbox_template_append(regclass, text, regproc) IS 'Part of outbox_create.';
-
--- The statement that refuses every message, if there is a rule that a message can't be held to; otherwise NULL.
-CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT format(
-    'RAISE EXCEPTION USING ERRCODE = ''feature_not_supported'', MESSAGE = %L, HINT = %L;',
-    format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
-    'Write rows instead, or drop the constraint and call outbox_create again.')
-  FROM pg_constraint
-  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND (EXISTS (
-    SELECT FROM unnest(conkey) AS used (attnum)
-    LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
-      'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
-    WHERE attname IS NULL)
-    OR conname IN (SELECT name FROM outbox_home.outbox_rules(outbox) WHERE condition = 'true')) -- a merged one that was renamed
-  HAVING count(*) > 0
-$function$;
-
-COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_create.';
-
--- What PostgreSQL says when it refuses a row, with the same fields, but nothing of the event. Strict: when
--- no column is null and no rule broken, they are not called, and give the NULL that coalesce passes over.
-CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
-LANGUAGE plpgsql STRICT
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RAISE EXCEPTION USING
-    ERRCODE = 'not_null_violation', SCHEMA = schema_name, TABLE = table_name, COLUMN = null_column,
-    MESSAGE = format('null value in column "%s" of relation "%s" violates not-null constraint', null_column, table_name);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
-
-CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
-LANGUAGE plpgsql STRICT
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RAISE EXCEPTION USING
-    ERRCODE = 'check_violation', SCHEMA = schema_name, TABLE = table_name, CONSTRAINT = broken_rule,
-    MESSAGE = format('new row for relation "%s" violates check constraint "%s"', table_name, broken_rule);
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_refuse(text, text, text) IS 'Private: part of the write functions.';
-
--- Makes <table><suffix> in its two forms. The body sees the six arrays, all of one length, and no NULL
--- among the ids; before it, the relay is looked for unless it is known. The first condition is all that a
--- good call evaluates, because each one costs microseconds.
-CREATE FUNCTION outbox_create_function(
-  outbox regclass, suffix text, element_type regtype, settings text, relay_known text, relay_look text, body text,
-  new_id regprocedure, purpose text
-) RETURNS void
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-DECLARE
-  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
-  array_form CONSTANT text :=
-    '(ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[])';
-  row_form CONSTANT text :=
-    '(aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT ''{}'', id uuid DEFAULT NULL)';
-  array_types CONSTANT text := '(uuid[], text[], text[], text[], text[], text[])';
-  row_types CONSTANT text := '(text, text, text, jsonb, jsonb, uuid)';
-  -- A NULL array counts as a difference.
-  same_length CONSTANT text :=
-    'cardinality(ids) = ALL (ARRAY[cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])';
-  home regnamespace;
-  plain_name text;
-  owner regrole;
-  name text;
-  stranger regprocedure;
-  is_new boolean;
-BEGIN
-  SELECT relnamespace::regnamespace, relname || suffix, relowner::regrole INTO STRICT home, plain_name, owner
-  FROM pg_class WHERE oid = outbox;
-  name := format('%s.%I', home, plain_name);
-  is_new := to_regprocedure(name || array_types) IS NULL; -- otherwise rights that were given stay
-
-  -- Also one of other types would be called in place of ours, if it fits a caller's arguments better. And
-  -- one of ours that belongs to somebody else would stay theirs.
-  SELECT oid::regprocedure INTO stranger
-  FROM pg_proc
-  WHERE pronamespace = home AND proname = plain_name AND (position(made_here IN prosrc) = 0 OR proowner <> owner)
-  LIMIT 1;
-  IF FOUND THEN
-    RAISE EXCEPTION USING
-      ERRCODE = 'duplicate_function',
-      MESSAGE = format('Function %s exists, and was not created by outbox_create or does not belong to %s.', stranger, owner),
-      HINT = format('Outbox %s needs that name: choose another name for the table, or rename that function.', outbox);
-  END IF;
-
-  EXECUTE format(
-    'CREATE OR REPLACE FUNCTION %s%s RETURNS %s[] LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp %s AS %L',
-    name, array_form, element_type, settings,
-    made_here || format($body$
-#variable_conflict use_column
-BEGIN
-  IF (%2$s AND array_position(ids, NULL) IS NULL AND current_setting('transaction_read_only') = 'off' AND %5$s) IS NOT TRUE THEN
-    -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
-    IF current_setting('transaction_read_only') = 'on' THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'read_only_sql_transaction',
-        MESSAGE = concat('cannot execute ', %1$L, ' in a read-only transaction'),
-        HINT = 'Use the primary, and a transaction that may write.';
-    END IF;
-    IF (%2$s) IS NOT TRUE THEN
-      RAISE EXCEPTION USING
-        ERRCODE = 'invalid_parameter_value',
-        MESSAGE = concat(
-          %1$L, ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
-          ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
-          ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
-          ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
-          ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
-          ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
-        HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
-    END IF;
-    ids := ARRAY(SELECT coalesce(given.id, %3$s) FROM unnest(ids) AS given (id));
-%6$s
-  END IF;
-%4$s
-END
-$body$, plain_name, same_length, new_id, body, relay_known, relay_look));
-
-  -- The parameters are named as the columns, so that they can be given by name.
-  EXECUTE format(
-    'CREATE OR REPLACE FUNCTION %s%s RETURNS %s LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS %L',
-    name, row_form, element_type,
-    made_here || format($body$
-BEGIN
-  RETURN (%1$s(
-    ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text],
-    ARRAY[headers::text]))[1];
-END
-$body$, name));
-
-  EXECUTE format('COMMENT ON FUNCTION %s%s IS %L', name, array_types, 'Writes events in array order. ' || purpose);
-  EXECUTE format('COMMENT ON FUNCTION %s%s IS %L', name, row_types, 'Writes one event. ' || purpose);
-  IF is_new THEN
-    IF owner NOT IN (SELECT oid FROM pg_roles WHERE rolname = current_user) THEN
-      EXECUTE format('ALTER FUNCTION %s%s OWNER TO %s', name, array_types, owner);
-      EXECUTE format('ALTER FUNCTION %s%s OWNER TO %s', name, row_types, owner);
-    END IF;
-    EXECUTE format('REVOKE ALL ON FUNCTION %s%s, %s%s FROM PUBLIC', name, array_types, name, row_types);
-  END IF;
-END
-$function$;
-
-COMMENT ON FUNCTION outbox_create_function(regclass, text, regtype, text, text, text, text, regprocedure, text) IS
-  'Part of outbox_create.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1333,6 +1209,36 @@ $function$;
 
 COMMENT ON FUNCTION outbox_note_payloads(regclass, text, boolean) IS
   'Private: records whether a relay carries binary payloads and tombstones, unless that is NULL, and the topics in its setting outbox.explicit_topics.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- What PostgreSQL says when it refuses a row, with the same fields, but nothing of the event. Strict: when
+-- no column is null and no rule broken, they are not called, and give the NULL that coalesce passes over.
+CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
+LANGUAGE plpgsql STRICT
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RAISE EXCEPTION USING
+    ERRCODE = 'not_null_violation', SCHEMA = schema_name, TABLE = table_name, COLUMN = null_column,
+    MESSAGE = format('null value in column "%s" of relation "%s" violates not-null constraint', null_column, table_name);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
+
+CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
+LANGUAGE plpgsql STRICT
+SET search_path = pg_catalog, pg_temp
+AS $function$
+BEGIN
+  RAISE EXCEPTION USING
+    ERRCODE = 'check_violation', SCHEMA = schema_name, TABLE = table_name, CONSTRAINT = broken_rule,
+    MESSAGE = format('new row for relation "%s" violates check constraint "%s"', table_name, broken_rule);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_refuse(text, text, text) IS 'Private: part of the write functions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1420,85 +1326,292 @@ COMMENT ON FUNCTION outbox_rules(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_template_call(outbox regclass, suffix text) RETURNS text
-LANGUAGE sql STABLE
+-- The statements see six arrays of one length, no NULL among the IDs, and no header that names a topic.
+--
+-- Released tools find an outbox by the text "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
+LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT format('%s.%I(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)', relnamespace::regnamespace, relname || suffix)
-  FROM pg_class WHERE oid = outbox
+DECLARE
+  check_size text := '';
+  refuse_binary text := '';
+BEGIN
+  -- The default constraint would allow such a row the size of Base64.
+  IF EXISTS (SELECT FROM outbox_home.outbox_rules(entry.outbox_table) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s') THEN
+    check_size := outbox_home.outbox_fill($template$
+      IF octet_length(payloads[i]) > {{max_json_record_bytes}} AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;$template$::text, parts);
+  END IF;
+
+  IF NOT outbox_home.outbox_accepts_binary(entry) THEN
+    refuse_binary := outbox_home.outbox_fill($template$
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+    IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat({{table_literal}}, ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+    END IF;
+  END IF;
+$template$::text, parts);
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+#variable_conflict use_column
+BEGIN
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', {{function_literal}}, ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
+  END IF;
+
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        {{function_literal}}, ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, {{new_id}}) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT ({{topic_is_accepted}}) THEN
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
+          MESSAGE = concat({{table_literal}}, ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;{{check_size}}
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+{{refuse_binary}}{{statements}}
+END
+$template$::text, parts || jsonb_build_object('check_size', check_size, 'refuse_binary', refuse_binary, 'statements', statements));
+END
 $function$;
 
-COMMENT ON FUNCTION outbox_template_call(regclass, text) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_array_form(outbox_registry, jsonb, text) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- WAL_MESSAGE: no row, only a message in the WAL. The rules are those of the table, read from the
--- catalog when the function is made, and applied in PostgreSQL's order: columns that must not be null,
--- then constraints by name.
---
--- Nothing but the slot keeps a message. While no relay would see it, the event becomes a row.
-CREATE FUNCTION outbox_template_emit(outbox regclass, events text, refuse_null regproc, refuse regproc) RETURNS text
+-- The statement that refuses every message, if there is a rule that a message can't be held to; otherwise NULL.
+CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT format($template$
-  BEGIN
-    PERFORM coalesce(
-      %1$s(%3$L, %4$L, CASE
-        %5$s
-      END),
-      %2$s(%3$L, %4$L, CASE
-        %6$s
-      END),
-      pg_logical_emit_message(true, %7$L, concat(
+  SELECT format(
+    'RAISE EXCEPTION USING ERRCODE = ''feature_not_supported'', MESSAGE = %L, HINT = %L;',
+    format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
+    'Write rows instead, or drop the constraint and call outbox_create again.')
+  FROM pg_constraint
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND (EXISTS (
+    SELECT FROM unnest(conkey) AS used (attnum)
+    LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
+      'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
+    WHERE attname IS NULL)
+    OR conname IN (SELECT name FROM outbox_home.outbox_rules(outbox) WHERE condition = 'true')) -- a merged one that was renamed
+  HAVING count(*) > 0
+$function$;
+
+COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_create.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- WAL_MESSAGE: no row, only a message in the WAL. The rules are those of the table, read from the catalog when the
+-- function is generated, and applied in PostgreSQL's order: columns that must not be null, then constraints by name.
+CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  no_case CONSTANT text := $sql$WHEN false THEN ''$sql$;
+  emit text;
+  copy text := '';
+BEGIN
+  SELECT parts || jsonb_build_object(
+      'emit_function', format('%I.%I', nspname, relname || '_emit'),
+      'emit_message', outbox_home.outbox_fill($template$pg_logical_emit_message(true, {{prefix}}, concat(
         '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
         ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
-        ',"headers":', headers, ',"payload":', payload, '}')))
-    FROM (
-      SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
-      FROM (%8$s) AS event
-      OFFSET 0 -- parses each payload once, and not once for each rule
-    ) AS event;
-    -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
-    -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
-    PERFORM setval(%9$L, 1);%10$s
+        ',"headers":', headers, ',"payload":', payload, '}'))$template$::text,
+        jsonb_build_object('prefix', quote_literal(concat('outbox.', nspname, '.', relname)))),
+      'refuse_null', $name$outbox_home.outbox_refuse_null$name$,
+      'refuse', $name$outbox_home.outbox_refuse$name$,
+      'names', format('%L::text, %L::text', nspname, relname),
+      'null_columns', (
+        SELECT coalesce(string_agg(format('WHEN %I IS NULL THEN %L', attname, attname), E'\n        ' ORDER BY attnum), no_case)
+        FROM pg_attribute
+        WHERE attrelid = outbox AND attnotnull AND attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
+      'broken_rules', (
+        SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', condition, name), E'\n        ' ORDER BY name), no_case)
+        FROM outbox_home.outbox_rules(outbox)))
+  INTO STRICT parts
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = outbox;
 
-    RETURN ids;
-  END;$template$,
-    refuse_null, refuse, home.nspname, class.relname,
-    (SELECT coalesce(string_agg(format('WHEN %I IS NULL THEN %L', attname, attname), E'\n        ' ORDER BY attnum), 'WHEN false THEN ''''')
-     FROM pg_attribute
-     WHERE attrelid = outbox AND attnotnull AND attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
-    (SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', condition, name),
-                                E'\n        ' ORDER BY name), 'WHEN false THEN ''''')
-     FROM outbox_home.outbox_rules(outbox)),
-    concat('outbox.', home.nspname, '.', class.relname),
-    events, $name$outbox_home.outbox_separator$name$,
-    (SELECT format(
-       E'\n    IF current_setting(%L, true) = ''true'' THEN\n      %s;\n    END IF;', setting,
-       outbox_home.outbox_template_copy(outbox, format(
-         '(SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM (%s) AS event) AS message)', events)))
-     FROM outbox_home.outbox_template_copy_setting(outbox) AS setting WHERE setting IS NOT NULL))
-  FROM pg_class AS class JOIN pg_namespace AS home ON home.oid = class.relnamespace
-  WHERE class.oid = outbox
+  IF is_row_form THEN
+    -- An assignment is cheaper than PERFORM, which starts the executor.
+    emit := $template$
+  DECLARE
+    created_at timestamptz := now();
+    published_at timestamptz;
+    "position" bigint;
+    message_end pg_lsn;
+  BEGIN
+    IF (CASE
+        {{null_columns}}
+        {{broken_rules}}
+      END) IS NOT NULL
+    THEN
+      RETURN ({{emit_function}}({{as_arrays}}))[1]; -- the array form says why it refuses the event
+    END IF;
+    message_end := {{emit_message}};
+  END;$template$;
+  ELSE
+    emit := $template$
+  PERFORM coalesce(
+      {{refuse_null}}({{names}}, CASE
+        {{null_columns}}
+      END),
+      {{refuse}}({{names}}, CASE
+        {{broken_rules}}
+      END),
+      {{emit_message}})
+  FROM (
+    SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
+    FROM ({{events}}) AS event
+    OFFSET 0 -- parses each payload once, and not once for each rule
+  ) AS event;$template$;
+  END IF;
+
+  IF copy_setting IS NOT NULL THEN
+    copy := outbox_home.outbox_fill($template$
+  IF current_setting({{copy_setting}}, true) = 'true' THEN
+    -- A safety copy keeps the event in case the slot is lost.
+    {{copy}};
+  END IF;$template$::text,
+      jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting),
+        'copy', outbox_home.outbox_template_copy(outbox, outbox_home.outbox_fill(
+          '(SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM ({{events}}) AS event) AS message)'::text,
+          parts))));
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+  -- The message is emitted only if the event meets the rules of the table.{{emit}}
+
+  -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
+  -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
+  DECLARE
+    separator bigint;
+  BEGIN
+    separator := setval({{separator}}, 1);
+  END;{{copy}}
+  RETURN {{id_result}};$template$::text,
+    parts || jsonb_build_object(
+      'emit', outbox_home.outbox_fill(emit, parts),
+      'separator', quote_literal($name$outbox_home.outbox_separator$name$),
+      'copy', copy));
+END
 $function$;
 
-COMMENT ON FUNCTION outbox_template_emit(regclass, text, regproc, regproc) IS 'Part of outbox_create.';
+COMMENT ON FUNCTION outbox_template_message(regclass, jsonb, boolean) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_template_fallback(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
+-- Each write function has a row form for one event, and an array form. Both are filled from the same templates, and
+-- these parts are all that differs.
+CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
+LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT format('PERFORM %s(%L::regclass, %s, ids, aggregate_ids, false);',
-                $name$outbox_home.outbox_flag_fallback$name$, outbox, outbox_home.outbox_template_call(outbox, '_append'::text))
+DECLARE
+  class CONSTANT pg_class := (SELECT pg_class FROM pg_class WHERE oid = outbox);
+  append CONSTANT text := format('%s.%I', class.relnamespace::regnamespace, class.relname || '_append');
+  write CONSTANT text := format('%s.%I', class.relnamespace::regnamespace, class.relname || '_write');
+  refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
+  refuse_row CONSTANT text := format('PERFORM %s(%L::text, 1::bigint, ', refuse_trigger, outbox);
+  shared CONSTANT jsonb := jsonb_build_object(
+    'table', outbox::text,
+    'table_literal', quote_literal(outbox::text),
+    'columns', 'id, aggregate_type, aggregate_id, event_type, payload, headers',
+    'new_id', $name$outbox_home.outbox_uuidv7()$name$,
+    'flag_fallback', $name$outbox_home.outbox_flag_fallback$name$,
+    'topic_is_accepted', format(
+      $sql$%s AND topic COLLATE "C" ~ '^[a-zA-Z0-9._-]+$' AND length(topic) <= 249$sql$, outbox_home.outbox_topic_condition(outbox)),
+    'max_json_record_bytes', 900300);
+  arguments text;
+BEGIN
+  IF is_row_form THEN
+    arguments := '(aggregate_type, aggregate_id, event_type, payload, headers, id)';
+    RETURN shared || jsonb_build_object(
+      'events', 'SELECT id, aggregate_type, aggregate_id, event_type, payload, headers',
+      'ids', 'ARRAY[id]',
+      'aggregate_ids', 'ARRAY[aggregate_id]',
+      'given_ids', '$6', -- the parameter id, whose name would mean the column
+      'inserted_rows', 'inserted_rows[1]',
+      'require_inserted', format(E'IF cardinality(positions) <> 1 THEN\n      %scardinality(positions)::bigint);\n    END IF;', refuse_row),
+      'require_deleted', format(E'IF deleted <> 1 THEN\n      %sdeleted);\n    END IF;', refuse_row),
+      'as_arrays', 'ARRAY[id], ARRAY[aggregate_type], ARRAY[aggregate_id], ARRAY[event_type], ARRAY[payload::text], ARRAY[headers::text]',
+      'id_result', 'id',
+      'position_result', 'positions[1]',
+      'call_append', format('ARRAY[%s%s]', append, arguments),
+      'call_write', write || arguments);
+  END IF;
+
+  arguments := '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)';
+  RETURN shared || jsonb_build_object(
+    -- In array order. Several unnest in one list run in step, and are cheaper than the same in FROM.
+    'events', $sql$
+        SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
+               given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
+        FROM (
+          SELECT unnest(ids) AS id, unnest(aggregate_types) AS aggregate_type, unnest(aggregate_ids) AS aggregate_id,
+                 unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
+        ) AS given$sql$,
+    'ids', 'ids',
+    'aggregate_ids', 'aggregate_ids',
+    'given_ids', 'ANY (ids)',
+    'inserted_rows', 'ANY (inserted_rows)',
+    'require_inserted', format(
+      E'IF cardinality(positions) <> cardinality(ids) THEN\n      %s\n    END IF;',
+      outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'cardinality(positions)'::text)),
+    'require_deleted', format(
+      E'IF deleted <> cardinality(ids) THEN\n      %s\n    END IF;',
+      outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text)),
+    'id_result', 'ids',
+    'position_result', 'positions',
+    'call_append', append || arguments,
+    'call_write', write || arguments);
+END
 $function$;
 
-COMMENT ON FUNCTION outbox_template_fallback(regclass) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_parts(regclass, boolean) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Released tools recognize V20 by this function, so it has to stay.
 CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1510,122 +1623,216 @@ COMMENT ON FUNCTION outbox_template_refusal(regclass, regproc, text) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A session caches a successful check for at most a second: "known" tests the cache, "look" checks and fills it.
--- See docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
+-- RETAINED: the rows stay until housekeeping removes them.
+CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  flag text := '';
+BEGIN
+  IF entry.relay <> 'polling' AND entry.retired_after IS NOT NULL THEN
+    flag := outbox_home.outbox_fill($template$
+    -- The slot is retired, so the next relay has to read these rows from the table.
+    PERFORM {{flag_fallback}}({{table_literal}}::regclass, positions, {{ids}}, {{aggregate_ids}}, true);$template$::text, parts);
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO {{table}} AS outbox ({{columns}})
+      {{events}}
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    -- A trigger or a rule can skip a row.
+    {{require_inserted}}{{flag}}
+    RETURN {{position_result}};
+  END;$template$::text, parts || jsonb_build_object('flag', flag));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_retained(outbox_registry, jsonb) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Nearly every call writes one event, so this form builds no arrays. The array form has the reasons for refusing a call.
+CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_fill($template$
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR {{is_for_array_form}} THEN
+    id := coalesce(id, {{new_id}});
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF {{topic_is_accepted}}
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > {{max_json_record_bytes}}) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF {{is_for_array_form}} THEN
+      RETURN ({{function}}({{as_arrays}}))[1];
+    END IF;
+  END IF;
+{{statements}}
+END
+$template$::text,
+    parts || jsonb_build_object(
+      'statements', statements,
+      'is_for_array_form', format(
+        $sql$current_setting('transaction_read_only') = 'on' OR headers ?| %L::text[]$sql$,
+        CASE WHEN outbox_home.outbox_accepts_binary(entry)
+        THEN '{__connect.outbox.topic}' ELSE '{__connect.outbox.topic, __connect.outbox.payload}' END)))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_row_form(outbox_registry, jsonb, text) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Writes fallback rows unless every slot works. A session caches a successful check: see
+-- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
 -- statistics from a file, so functions generated there cache nothing.
-CREATE FUNCTION outbox_template_relay(outbox regclass, slot_names text[], publication_names text[], filters text[], OUT known text, OUT look text)
+--
+-- After the registry was truncated, outboxctl finds the names of slots and publications in the calls of outbox_slot_check.
+CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
   copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
-  cache CONSTANT text := 'outbox.relay_' || to_hex(hashtextextended(
-    concat_ws(' ', outbox, array_to_string(slot_names || publication_names, ' '), copy_setting), 0));
-  -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
-  moment text := format(
-    $sql$concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, %s))$sql$,
-    CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END);
-  slots_are_read text;
-  check_fails text;
+  check_slots text;
 BEGIN
-  SELECT string_agg(format('(pg_stat_get_replication_slot(%L)).total_txns > 0', slot), ' AND '),
-         string_agg(format('%s(%L::regclass, %L::text, %L::text, %L::text) IS NOT NULL',
-                           $name$outbox_home.outbox_slot_check$name$, outbox, slot, publication, filter), E'\n         OR ')
-  INTO slots_are_read, check_fails
-  FROM unnest(slot_names, publication_names, filters) AS shard (slot, publication, filter);
+  SELECT parts || jsonb_build_object(
+    'slots', quote_literal(array_agg(slot_name ORDER BY shard)),
+    'cache', quote_literal('outbox.relay_' || to_hex(hashtextextended(concat_ws(
+      ' ', outbox, array_to_string(array_agg(slot_name ORDER BY shard) || array_agg(publication_name ORDER BY shard), ' '), copy_setting), 0))),
+    'slots_are_read', string_agg(format('(pg_stat_get_replication_slot(%L)).total_txns > 0', slot_name), ' AND ' ORDER BY shard),
+    'a_slot_fails', string_agg(
+      format('%s(%L::regclass, %L::text, %L::text, %L::text) IS NOT NULL',
+             $name$outbox_home.outbox_slot_check$name$, outbox, slot_name, publication_name, row_filter),
+      E'\n         OR ' ORDER BY shard),
+    -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
+    'lsn_bytes', CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END)
+  INTO STRICT parts
+  FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
 
-  known := 'false';
-  look := format($template$
-      IF %s THEN
-        %s
-        RETURN ids;
-      END IF;$template$, check_fails, outbox_home.outbox_template_fallback(outbox));
+  check_slots := outbox_home.outbox_fill($template$
+      IF {{a_slot_fails}} THEN
+        -- No relay would find the event in the WAL, so it stays in the table.
+        {{write_fallback}}
+        RETURN {{id_result}};
+      END IF;$template$::text, parts);
   IF copy_setting IS NOT NULL THEN
-    look := look || format(
-      E'\n      PERFORM set_config(%L, %s(%L::text[], make_interval(secs => %L))::text, false);',
-      copy_setting, $name$outbox_home.outbox_needs_copies$name$, slot_names,
-      (SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox));
+    check_slots := check_slots || outbox_home.outbox_fill($template$
+      PERFORM set_config({{copy_setting}}, {{needs_copies}}({{slots}}::text[], make_interval(secs => {{seconds}}))::text, false);$template$::text,
+      parts || jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting),
+        'needs_copies', $name$outbox_home.outbox_needs_copies$name$,
+        'seconds', quote_nullable((SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox))));
+  END IF;
+  IF current_setting('server_version_num')::integer < 150000 THEN
+    RETURN check_slots || E'\n';
   END IF;
 
-  IF current_setting('server_version_num')::integer >= 150000 THEN
-    -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
-    moment := format('(CASE WHEN %s THEN %s END)', slots_are_read, moment);
-    known := format('current_setting(%L, true) = %s', cache, moment);
-    look := format($template$
-    IF (%s) IS NOT TRUE THEN DECLARE
-      moment CONSTANT text := %s;
-    BEGIN%s
-      IF moment IS NOT NULL AND %s AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config(%L, moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY (%L) HAVING bool_and(wal_status IN ('reserved', 'extended'));
+  -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
+  RETURN outbox_home.outbox_fill($template$
+  -- A successful check of the slots is trusted until the second or the WAL segment ends.
+  DECLARE
+    moment CONSTANT text := CASE WHEN {{slots_are_read}} THEN
+      concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, {{lsn_bytes}})) END;
+  BEGIN
+    IF (current_setting({{cache}}, true) = moment) IS NOT TRUE THEN{{check_slots}}
+      IF moment IS NOT NULL AND {{slots_are_read}}
+         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
+        PERFORM set_config({{cache}}, moment, false) FROM pg_replication_slots
+        WHERE slot_name = ANY ({{slots}}) HAVING bool_and(wal_status IN ('reserved', 'extended'));
       END IF;
-    END; END IF;$template$, known, moment, look, slots_are_read, cache, slot_names);
-  END IF;
+    END IF;
+  END;
+$template$::text, parts || jsonb_build_object('check_slots', check_slots));
 END
 $function$;
 
-COMMENT ON FUNCTION outbox_template_relay(regclass, text[], text[], text[]) IS 'Part of outbox_create.';
+COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- TRANSIENT: inserts and deletes in one call. The relay reads the insert from the WAL, so the table
--- stays empty.
+-- TRANSIENT: inserts and deletes in one call. The relay reads the insert from the WAL, so the table stays empty.
 --
--- SERIALIZABLE: deleting by id makes concurrent writers fail, by an index page or, on an empty table,
--- by a lock on the whole table. Deleting by ctid touches own rows only; sequential scans are off
--- (outbox_create says so) because the planner prefers one on an empty table. See
+-- The function turns sequential scans off, because the planner prefers one on an empty table. See
 -- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
-CREATE FUNCTION outbox_template_write(outbox regclass, events text, refuse_trigger regproc) RETURNS text
-LANGUAGE sql STABLE
+CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
+LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT format($template$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  with_copies text := '';
+BEGIN
+  parts := parts || jsonb_build_object(
+    'insert', outbox_home.outbox_fill($template$INSERT INTO {{table}} AS outbox ({{columns}}, published_at)
+        SELECT event.*, now()
+        FROM ({{events}}) AS event$template$::text, parts),
+    'delete_inserted', outbox_home.outbox_fill('DELETE FROM {{table}} AS outbox WHERE outbox.ctid = {{inserted_rows}}'::text, parts));
+
+  IF copy_setting IS NOT NULL THEN
+    with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
+      -- A safety copy keeps the event in case the slot is lost.
+      WITH inserted AS (
+        {{insert}}
+        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
+      stored AS (
+        {{copy}})
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      {{delete_inserted}};
+    ELS$template$::text,
+      parts || jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting), 'copy', outbox_home.outbox_template_copy(outbox, 'inserted'::text)));
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+  -- The relay reads the insert from the WAL, so the row is deleted at once.
   DECLARE
     inserted_rows tid[];
     deleted bigint;
   BEGIN
-    -- A DELETE of its own each time: inside the first statement the rows would not be visible.
-    %4$sIF current_setting('transaction_isolation') <> 'serializable' THEN
-      INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-      SELECT event.*, now()
-      FROM (%2$s) AS event;
-
-      -- The way through the index makes PostgreSQL throw out what has been deleted in the page before it
-      -- is full: the next insert goes to the same page, not to a new one.
-      DELETE FROM %1$s AS outbox WHERE outbox.id = ANY (ids);
-    ELSE
+    {{with_copies}}IF current_setting('transaction_isolation') = 'serializable' THEN
+      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
       WITH inserted AS (
-        INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-        SELECT event.*, now()
-        FROM (%2$s) AS event
+        {{insert}}
         RETURNING outbox.ctid AS row)
       SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
 
-      DELETE FROM %1$s AS outbox WHERE outbox.ctid = ANY (inserted_rows);
+      {{delete_inserted}};
+    ELSE
+      {{insert}};
+
+      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      DELETE FROM {{table}} AS outbox WHERE outbox.id = {{given_ids}};
     END IF;
 
+    -- A trigger or a rule can skip or change a row.
     GET DIAGNOSTICS deleted = ROW_COUNT;
-    IF deleted <> cardinality(ids) THEN
-      %3$s
-    END IF;
-    RETURN ids;
-  END;$template$, outbox, events, outbox_home.outbox_template_refusal(outbox, refuse_trigger, 'deleted'::text), (
-    SELECT format($template$IF current_setting(%4$L, true) = 'true' THEN
-      WITH inserted AS (
-        INSERT INTO %1$s AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-        SELECT event.*, now()
-        FROM (%2$s) AS event
-        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
-      stored AS (
-        %3$s)
-      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
-
-      DELETE FROM %1$s AS outbox WHERE outbox.ctid = ANY (inserted_rows);
-    ELS$template$, outbox, events, outbox_home.outbox_template_copy(outbox, 'inserted'::text), setting)
-    FROM outbox_home.outbox_template_copy_setting(outbox) AS setting WHERE setting IS NOT NULL))
+    {{require_deleted}}
+    RETURN {{id_result}};
+  END;$template$::text, parts || jsonb_build_object('with_copies', with_copies));
+END
 $function$;
 
-COMMENT ON FUNCTION outbox_template_write(regclass, text, regproc) IS 'Part of outbox_create.';
+COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -5758,10 +5965,11 @@ LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
   -- Each copy writes WAL, so the LSNs of one call rise.
-  SELECT format($template$INSERT INTO %1$s (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
-        SELECT %2$L::regclass, %3$s, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, %3$s), pg_current_wal_insert_lsn(),
+  SELECT outbox_home.outbox_fill($template$INSERT INTO {{copies}} (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT {{table_literal}}::regclass, {{shards}}, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, {{shards}}), pg_current_wal_insert_lsn(),
                pg_backend_pid(), clock_timestamp(), copied.id, copied.event
-        FROM %4$s AS copied$template$, $name$outbox_home.outbox_copies$name$, outbox, shards, events)
+        FROM {{events}} AS copied$template$::text,
+    jsonb_build_object('copies', $name$outbox_home.outbox_copies$name$, 'table_literal', quote_literal(outbox::text), 'shards', shards, 'events', events))
   FROM outbox_home.outbox_registry WHERE outbox_table = outbox
 $function$;
 
@@ -6905,7 +7113,6 @@ AS $function$
     ('function', 'outbox_count_unsent', 'outbox_adoptions'),
     ('function', 'outbox_create', 'text, text, text, text, integer'),
     ('function', 'outbox_create_aliases', 'outbox_adoptions'),
-    ('function', 'outbox_create_function', 'regclass, text, regtype, text, text, text, text, regprocedure, text'),
     ('function', 'outbox_create_overload', 'regclass, text, text, text, text, text, text'),
     ('function', 'outbox_create_partitioned', 'text, text, integer, text, text, integer'),
     ('function', 'outbox_create_partitions', 'regclass, integer, date'),
@@ -6913,6 +7120,7 @@ AS $function$
     ('function', 'outbox_create_replay_trigger', 'regclass'),
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
+    ('function', 'outbox_create_writer', 'outbox_registry, text, boolean, regtype, text, text, text'),
     ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
     ('function', 'outbox_direct_writers', 'regclass'),
     ('function', 'outbox_discard', 'uuid[], regclass'),
@@ -6935,6 +7143,7 @@ AS $function$
     ('function', 'outbox_expired_partitions', 'regclass, interval, name[]'),
     ('function', 'outbox_explicit_topics', 'regclass'),
     ('table', 'outbox_fallback', 'outbox_table, lsn, position, id, shard_hash, system_identifier, retained'),
+    ('function', 'outbox_fill', 'text, jsonb'),
     ('function', 'outbox_filter_obstacle', 'regclass, text, text'),
     ('function', 'outbox_find_problem', 'regclass'),
     ('function', 'outbox_first_flag', 'regclass, integer, integer'),
@@ -7096,27 +7305,26 @@ AS $function$
     ('view', 'outbox_status', 'outbox_table, relay, slot_name, publication_name, shards, messages, max_event_age, fallback_rows, problem, possible_gap, possible_gap_at, slots, relay_delay, heartbeat_age, fallback_age, parked_events, parked_event_id, parked_reason, publish_errors, last_publish_error, last_publish_error_at, quarantined_events, problem_code, fallback_rows_estimated, parked_events_estimated, unfinished_check'),
     ('function', 'outbox_take_slot', 'outbox_adoptions'),
     ('function', 'outbox_takeover_problem', 'text, text'),
-    ('function', 'outbox_template_append', 'regclass, text, regproc'),
+    ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
     ('function', 'outbox_template_backlog', 'outbox_adoptions'),
     ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
-    ('function', 'outbox_template_call', 'regclass, text'),
     ('function', 'outbox_template_copy', 'regclass, text'),
     ('function', 'outbox_template_copy_setting', 'regclass'),
-    ('function', 'outbox_template_emit', 'regclass, text, regproc, regproc'),
     ('function', 'outbox_template_emit_refusal', 'regclass'),
-    ('function', 'outbox_template_events', ''),
-    ('function', 'outbox_template_fallback', 'regclass'),
     ('function', 'outbox_template_fingerprint', 'outbox_adoptions'),
     ('function', 'outbox_template_forwarder', 'outbox_adoptions'),
     ('function', 'outbox_template_mapping', 'outbox_adoptions, text'),
     ('function', 'outbox_template_marker', 'outbox_adoptions'),
+    ('function', 'outbox_template_message', 'regclass, jsonb, boolean'),
     ('function', 'outbox_template_order', 'outbox_adoptions'),
+    ('function', 'outbox_template_parts', 'regclass, boolean'),
     ('function', 'outbox_template_refusal', 'regclass, regproc, text'),
-    ('function', 'outbox_template_relay', 'regclass, text[], text[], text[]'),
-    ('function', 'outbox_template_topics', 'regclass'),
+    ('function', 'outbox_template_retained', 'outbox_registry, jsonb'),
+    ('function', 'outbox_template_row_form', 'outbox_registry, jsonb, text'),
+    ('function', 'outbox_template_slot_check', 'regclass, jsonb'),
+    ('function', 'outbox_template_transient', 'regclass, jsonb'),
     ('function', 'outbox_template_unsent', 'outbox_adoptions'),
     ('function', 'outbox_template_waiting', 'outbox_adoptions'),
-    ('function', 'outbox_template_write', 'regclass, text, regproc'),
     ('function', 'outbox_topic_condition', 'regclass'),
     ('function', 'outbox_track_copies', 'text'),
     ('function', 'outbox_try_adoption', 'outbox_adoptions, integer, interval, interval'),
@@ -7151,7 +7359,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 27 -- of Outbox Connect
+  SELECT 28 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -10665,41 +10873,6 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_note_topics(regclass, text, text[]) IS 'Private: records the explicit.topics of a relay.';
-$source$, 'outbox_home', home);
-
-EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_template_topics(outbox regclass) RETURNS text
-LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT format($template$
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
-    members jsonb;
-    topic text;
-  BEGIN
-    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
-      members := headers[i]::jsonb;
-      topic := members ->> '__connect.outbox.topic';
-      CONTINUE WHEN topic IS NULL;
-      IF NOT (%1$s) OR topic COLLATE "C" !~ '^[a-zA-Z0-9._-]+$' OR length(topic) > 249 THEN
-        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
-          MESSAGE = concat(%2$L, ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
-          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
-      END IF;%3$s
-      headers[i] := (members - '__connect.outbox.topic')::text;
-    END LOOP;
-  END; END IF;
-$template$,
-    outbox_home.outbox_topic_condition(outbox), outbox,
-    -- The default constraint would allow this row the size of Base64.
-    (SELECT $size$
-      IF octet_length(payloads[i]) > 900300 AND payloads[i]::jsonb ? 'json' THEN
-        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
-      END IF;$size$
-     FROM outbox_home.outbox_rules(outbox) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s' LIMIT 1))
-$function$;
-
-COMMENT ON FUNCTION outbox_template_topics(regclass) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$

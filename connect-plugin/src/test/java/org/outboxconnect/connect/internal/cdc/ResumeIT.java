@@ -123,8 +123,8 @@ class ResumeIT {
         "SELECT outbox_set_relay('cdc', messages => true)",
         """
         DO $$ BEGIN EXECUTE regexp_replace(
-          pg_get_functiondef('outbox_emit(uuid[], text[], text[], text[], text[], text[])'::regprocedure),
-          'PERFORM setval[^;]*;', ''); END $$""");
+          pg_get_functiondef('outbox_emit(text, text, text, jsonb, jsonb, uuid)'::regprocedure),
+          'separator := setval[^;]*;', ''); END $$""");
     writePairs("SAVEPOINT s; SELECT outbox_emit(%s); RELEASE s; SELECT outbox_write(%s)");
     List<Integer> decoded;
     int delivered;

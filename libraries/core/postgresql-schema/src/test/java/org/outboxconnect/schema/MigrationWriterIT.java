@@ -22,7 +22,7 @@ class MigrationWriterIT {
   void should_bring_an_installation_with_roles_to_the_edited_sources(@TempDir Path root)
       throws Exception {
     SchemaSources sources = copyTo(root);
-    edit(sources.file("outbox_template_topics"), "does not accept topic", "rejects topic");
+    edit(sources.file("outbox_template_array_form"), "does not accept topic", "rejects topic");
     edit(root.resolve("schema/admin/1_roles.sql"), "outbox_beat,", "outbox_beat, outbox_added,");
     Files.writeString(
         root.resolve("schema/src/cdc/outbox_added.sql"),

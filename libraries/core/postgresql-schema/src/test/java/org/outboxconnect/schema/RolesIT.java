@@ -62,7 +62,7 @@ class RolesIT {
           "ALTER PUBLICATION outbox SET (publish = 'update')",
           "SELECT outbox_uuidv7()",
           "SELECT outbox_create('public', 'events')",
-          "SELECT outbox_template_relay('outbox', '{a}', '{b}', '{c}')");
+          "SELECT outbox_template_parts('outbox', true)");
 
   private static TestDatabase database;
 

@@ -1,0 +1,65 @@
+-- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges.
+CREATE FUNCTION outbox_create_writer(
+  entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
+) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  made_here CONSTANT text := '-- Made by outbox_create; a change is lost when it is called again.';
+  class CONSTANT pg_class := (SELECT pg_class FROM pg_class WHERE oid = entry.outbox_table);
+  plain_name CONSTANT text := class.relname || suffix;
+  name CONSTANT text := format('%s.%I', class.relnamespace::regnamespace, plain_name);
+  parts CONSTANT jsonb := outbox_home.outbox_template_parts(entry.outbox_table, is_row_form)
+    || jsonb_build_object('function', name, 'function_literal', quote_literal(plain_name));
+  stranger regprocedure;
+  signature text;
+  parameters text;
+  result text;
+  body text;
+  is_new boolean;
+BEGIN
+  -- Also one of other types would be called in place of ours, if it fits a caller's arguments better. And
+  -- one of ours that belongs to somebody else would stay theirs.
+  SELECT oid::regprocedure INTO stranger
+  FROM pg_proc
+  WHERE pronamespace = class.relnamespace AND proname = plain_name AND (position(made_here IN prosrc) = 0 OR proowner <> class.relowner)
+  LIMIT 1;
+  IF FOUND THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'duplicate_function',
+      MESSAGE = format('Function %s exists, and was not created by outbox_create or does not belong to %s.', stranger, class.relowner::regrole),
+      HINT = format('Outbox %s needs that name: choose another name for the table, or rename that function.', entry.outbox_table);
+  END IF;
+
+  IF is_row_form THEN
+    signature := name || '(text, text, text, jsonb, jsonb, uuid)';
+    -- They are named as the columns, so that they can be given by name, and the table's constraints can refer to them.
+    parameters := $sql$aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb DEFAULT '{}', id uuid DEFAULT NULL$sql$;
+    result := element_type::text;
+    body := outbox_home.outbox_template_row_form(entry, parts, statements);
+    purpose := 'Writes one event. ' || purpose;
+  ELSE
+    signature := name || '(uuid[], text[], text[], text[], text[], text[])';
+    parameters := 'ids uuid[], aggregate_types text[], aggregate_ids text[], event_types text[], payloads text[], headers text[]';
+    result := element_type::text || '[]';
+    body := outbox_home.outbox_template_array_form(entry, parts, statements);
+    purpose := 'Writes events in array order. ' || purpose;
+  END IF;
+
+  is_new := to_regprocedure(signature) IS NULL;
+  EXECUTE format(
+    'CREATE OR REPLACE FUNCTION %s(%s) RETURNS %s LANGUAGE plpgsql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp %s AS %L',
+    name, parameters, result, settings, made_here || body);
+  EXECUTE format('COMMENT ON FUNCTION %s IS %L', signature, purpose || ' A NULL ID becomes a UUIDv7, and NULL headers become {}.');
+  IF is_new THEN
+    IF class.relowner NOT IN (SELECT oid FROM pg_roles WHERE rolname = current_user) THEN
+      EXECUTE format('ALTER FUNCTION %s OWNER TO %s', signature, class.relowner::regrole);
+    END IF;
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', signature);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_create_writer(outbox_registry, text, boolean, regtype, text, text, text) IS
+  'Private: part of outbox_regenerate.';

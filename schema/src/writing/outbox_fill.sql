@@ -1,0 +1,19 @@
+-- It reads only the template for placeholders, so a part can contain any text of the user's.
+CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
+LANGUAGE plpgsql IMMUTABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  pieces text[] := regexp_split_to_array(template, '[{][{]|[}][}]');
+BEGIN
+  FOR i IN 2 .. cardinality(pieces) BY 2 LOOP
+    IF parts ->> pieces[i] IS NULL THEN
+      RAISE internal_error USING MESSAGE = format('A template of the write functions has no value for "%s".', pieces[i]);
+    END IF;
+    pieces[i] := parts ->> pieces[i];
+  END LOOP;
+  RETURN array_to_string(pieces, '');
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_fill(text, jsonb) IS 'Private: replaces each {{name}} in a template with that member of parts.';

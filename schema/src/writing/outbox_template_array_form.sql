@@ -1,0 +1,86 @@
+-- The statements see six arrays of one length, no NULL among the IDs, and no header that names a topic.
+--
+-- Released tools find an outbox by the text "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  check_size text := '';
+  refuse_binary text := '';
+BEGIN
+  -- The default constraint would allow such a row the size of Base64.
+  IF EXISTS (SELECT FROM outbox_home.outbox_rules(entry.outbox_table) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s') THEN
+    check_size := outbox_home.outbox_fill($template$
+      IF octet_length(payloads[i]) > {{max_json_record_bytes}} AND payloads[i]::jsonb ? 'json' THEN
+        RAISE EXCEPTION USING ERRCODE = 'check_violation', CONSTRAINT = 'outbox_payload_size', MESSAGE = 'The payload exceeds 900000 bytes.';
+      END IF;$template$::text, parts);
+  END IF;
+
+  IF NOT outbox_home.outbox_accepts_binary(entry) THEN
+    refuse_binary := outbox_home.outbox_fill($template$
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+    IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'feature_not_supported',
+        MESSAGE = concat({{table_literal}}, ' does not accept binary payloads or tombstones, because its relay has not declared that it carries them.'),
+        HINT = 'Start OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, on every shard. Before its first start, you can call outbox_allow_binary.';
+    END IF;
+  END IF;
+$template$::text, parts);
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+#variable_conflict use_column
+BEGIN
+  -- Also on a standby. PostgreSQL itself would not mind a WAL message in a read-only transaction.
+  IF current_setting('transaction_read_only') = 'on' THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'read_only_sql_transaction',
+      MESSAGE = concat('cannot execute ', {{function_literal}}, ' in a read-only transaction'),
+      HINT = 'Use the primary, and a transaction that may write.';
+  END IF;
+
+  IF (cardinality(ids) = ALL (ARRAY[
+    cardinality(aggregate_types), cardinality(aggregate_ids), cardinality(event_types), cardinality(payloads), cardinality(headers)])) IS NOT TRUE
+  THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = concat(
+        {{function_literal}}, ': expected six arrays of the same length, found ids ', coalesce(cardinality(ids)::text, 'NULL'),
+        ', aggregate_types ', coalesce(cardinality(aggregate_types)::text, 'NULL'),
+        ', aggregate_ids ', coalesce(cardinality(aggregate_ids)::text, 'NULL'),
+        ', event_types ', coalesce(cardinality(event_types)::text, 'NULL'),
+        ', payloads ', coalesce(cardinality(payloads)::text, 'NULL'),
+        ', headers ', coalesce(cardinality(headers)::text, 'NULL')),
+      HINT = 'Give each array one element per event; a NULL element in ids or headers stands for the default.';
+  END IF;
+
+  IF array_position(ids, NULL) IS NOT NULL THEN
+    ids := ARRAY(SELECT coalesce(given.id, {{new_id}}) FROM unnest(ids) AS given (id));
+  END IF;
+
+  -- This header only says which topic to check, and is not stored.
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+    members jsonb;
+    topic text;
+  BEGIN
+    FOR i IN array_lower(headers, 1) .. array_upper(headers, 1) LOOP
+      members := headers[i]::jsonb;
+      topic := members ->> '__connect.outbox.topic';
+      CONTINUE WHEN topic IS NULL;
+      IF NOT ({{topic_is_accepted}}) THEN
+        RAISE EXCEPTION USING ERRCODE = 'object_not_in_prerequisite_state',
+          MESSAGE = concat({{table_literal}}, ' does not accept topic "', left(topic, 250), '", because its relay does not list it.'),
+          HINT = 'Add it to the relay''s explicit.topics, for example with outboxctl install --explicit-topics.';
+      END IF;{{check_size}}
+      headers[i] := (members - '__connect.outbox.topic')::text;
+    END LOOP;
+  END; END IF;
+{{refuse_binary}}{{statements}}
+END
+$template$::text, parts || jsonb_build_object('check_size', check_size, 'refuse_binary', refuse_binary, 'statements', statements));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_array_form(outbox_registry, jsonb, text) IS 'Private: part of outbox_regenerate.';

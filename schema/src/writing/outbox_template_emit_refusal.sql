@@ -1,0 +1,20 @@
+-- The statement that refuses every message, if there is a rule that a message can't be held to; otherwise NULL.
+CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT format(
+    'RAISE EXCEPTION USING ERRCODE = ''feature_not_supported'', MESSAGE = %L, HINT = %L;',
+    format('%s can''t emit: constraint %I uses columns that no event has.', outbox, min(conname)),
+    'Write rows instead, or drop the constraint and call outbox_create again.')
+  FROM pg_constraint
+  WHERE conrelid = outbox AND contype = 'c' AND conname <> 'merged_event_rules' AND (EXISTS (
+    SELECT FROM unnest(conkey) AS used (attnum)
+    LEFT JOIN pg_attribute AS known ON attrelid = outbox AND known.attnum = used.attnum AND attname IN (
+      'id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers', 'created_at', 'published_at', 'position')
+    WHERE attname IS NULL)
+    OR conname IN (SELECT name FROM outbox_home.outbox_rules(outbox) WHERE condition = 'true')) -- a merged one that was renamed
+  HAVING count(*) > 0
+$function$;
+
+COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_create.';

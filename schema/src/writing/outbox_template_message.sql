@@ -1,0 +1,99 @@
+-- WAL_MESSAGE: no row, only a message in the WAL. The rules are those of the table, read from the catalog when the
+-- function is generated, and applied in PostgreSQL's order: columns that must not be null, then constraints by name.
+CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  no_case CONSTANT text := $sql$WHEN false THEN ''$sql$;
+  emit text;
+  copy text := '';
+BEGIN
+  SELECT parts || jsonb_build_object(
+      'emit_function', format('%I.%I', nspname, relname || '_emit'),
+      'emit_message', outbox_home.outbox_fill($template$pg_logical_emit_message(true, {{prefix}}, concat(
+        '{"id":"', id, '","aggregate_type":', to_json(aggregate_type),
+        ',"aggregate_id":', to_json(aggregate_id), ',"event_type":', to_json(event_type),
+        ',"headers":', headers, ',"payload":', payload, '}'))$template$::text,
+        jsonb_build_object('prefix', quote_literal(concat('outbox.', nspname, '.', relname)))),
+      'refuse_null', $name$outbox_home.outbox_refuse_null$name$,
+      'refuse', $name$outbox_home.outbox_refuse$name$,
+      'names', format('%L::text, %L::text', nspname, relname),
+      'null_columns', (
+        SELECT coalesce(string_agg(format('WHEN %I IS NULL THEN %L', attname, attname), E'\n        ' ORDER BY attnum), no_case)
+        FROM pg_attribute
+        WHERE attrelid = outbox AND attnotnull AND attname IN ('aggregate_type', 'aggregate_id', 'event_type', 'payload')),
+      'broken_rules', (
+        SELECT coalesce(string_agg(format('WHEN (%s) IS FALSE THEN %L', condition, name), E'\n        ' ORDER BY name), no_case)
+        FROM outbox_home.outbox_rules(outbox)))
+  INTO STRICT parts
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = outbox;
+
+  IF is_row_form THEN
+    -- An assignment is cheaper than PERFORM, which starts the executor.
+    emit := $template$
+  DECLARE
+    created_at timestamptz := now();
+    published_at timestamptz;
+    "position" bigint;
+    message_end pg_lsn;
+  BEGIN
+    IF (CASE
+        {{null_columns}}
+        {{broken_rules}}
+      END) IS NOT NULL
+    THEN
+      RETURN ({{emit_function}}({{as_arrays}}))[1]; -- the array form says why it refuses the event
+    END IF;
+    message_end := {{emit_message}};
+  END;$template$;
+  ELSE
+    emit := $template$
+  PERFORM coalesce(
+      {{refuse_null}}({{names}}, CASE
+        {{null_columns}}
+      END),
+      {{refuse}}({{names}}, CASE
+        {{broken_rules}}
+      END),
+      {{emit_message}})
+  FROM (
+    SELECT event.*, now() AS created_at, NULL::timestamptz AS published_at, NULL::bigint AS position
+    FROM ({{events}}) AS event
+    OFFSET 0 -- parses each payload once, and not once for each rule
+  ) AS event;$template$;
+  END IF;
+
+  IF copy_setting IS NOT NULL THEN
+    copy := outbox_home.outbox_fill($template$
+  IF current_setting({{copy_setting}}, true) = 'true' THEN
+    -- A safety copy keeps the event in case the slot is lost.
+    {{copy}};
+  END IF;$template$::text,
+      jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting),
+        'copy', outbox_home.outbox_template_copy(outbox, outbox_home.outbox_fill(
+          '(SELECT id, aggregate_id, to_json(message.*) AS event FROM (SELECT event.*, now() AS created_at FROM ({{events}}) AS event) AS message)'::text,
+          parts))));
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+  -- The message is emitted only if the event meets the rules of the table.{{emit}}
+
+  -- A message has the LSN at which it ends, and a row the LSN at which it starts. Across a savepoint, PostgreSQL
+  -- decodes equal LSNs in any order. This writes a WAL record between the two, which no slot decodes.
+  DECLARE
+    separator bigint;
+  BEGIN
+    separator := setval({{separator}}, 1);
+  END;{{copy}}
+  RETURN {{id_result}};$template$::text,
+    parts || jsonb_build_object(
+      'emit', outbox_home.outbox_fill(emit, parts),
+      'separator', quote_literal($name$outbox_home.outbox_separator$name$),
+      'copy', copy));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_message(regclass, jsonb, boolean) IS 'Private: part of outbox_regenerate.';

@@ -1,0 +1,32 @@
+-- RETAINED: the rows stay until housekeeping removes them.
+CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  flag text := '';
+BEGIN
+  IF entry.relay <> 'polling' AND entry.retired_after IS NOT NULL THEN
+    flag := outbox_home.outbox_fill($template$
+    -- The slot is retired, so the next relay has to read these rows from the table.
+    PERFORM {{flag_fallback}}({{table_literal}}::regclass, positions, {{ids}}, {{aggregate_ids}}, true);$template$::text, parts);
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+  DECLARE
+    positions bigint[];
+  BEGIN
+    WITH inserted AS (
+      INSERT INTO {{table}} AS outbox ({{columns}})
+      {{events}}
+      RETURNING outbox.position)
+    SELECT coalesce(array_agg(inserted.position), '{}') INTO positions FROM inserted;
+
+    -- A trigger or a rule can skip a row.
+    {{require_inserted}}{{flag}}
+    RETURN {{position_result}};
+  END;$template$::text, parts || jsonb_build_object('flag', flag));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_retained(outbox_registry, jsonb) IS 'Private: part of outbox_regenerate.';

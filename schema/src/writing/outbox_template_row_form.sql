@@ -1,0 +1,40 @@
+-- Nearly every call writes one event, so this form builds no arrays. The array form has the reasons for refusing a call.
+CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_fill($template$
+#variable_conflict use_column
+BEGIN
+  -- Each statement costs microseconds, so an ordinary call makes only this test.
+  IF id IS NULL OR headers IS NULL OR {{is_for_array_form}} THEN
+    id := coalesce(id, {{new_id}});
+    headers := coalesce(headers, '{}');
+
+    -- This header only says which topic to check, and is not stored.
+    IF headers ? '__connect.outbox.topic' THEN DECLARE
+      topic CONSTANT text := headers ->> '__connect.outbox.topic';
+    BEGIN
+      IF {{topic_is_accepted}}
+         AND NOT (payload ? 'json' AND octet_length(payload::text) > {{max_json_record_bytes}}) THEN
+        headers := headers - '__connect.outbox.topic';
+      END IF;
+    END; END IF;
+
+    -- The array form decides these cases, and says why it refuses one.
+    IF {{is_for_array_form}} THEN
+      RETURN ({{function}}({{as_arrays}}))[1];
+    END IF;
+  END IF;
+{{statements}}
+END
+$template$::text,
+    parts || jsonb_build_object(
+      'statements', statements,
+      'is_for_array_form', format(
+        $sql$current_setting('transaction_read_only') = 'on' OR headers ?| %L::text[]$sql$,
+        CASE WHEN outbox_home.outbox_accepts_binary(entry)
+        THEN '{__connect.outbox.topic}' ELSE '{__connect.outbox.topic, __connect.outbox.payload}' END)))
+$function$;
+
+COMMENT ON FUNCTION outbox_template_row_form(outbox_registry, jsonb, text) IS 'Private: part of outbox_regenerate.';

@@ -1,0 +1,64 @@
+-- TRANSIENT: inserts and deletes in one call. The relay reads the insert from the WAL, so the table stays empty.
+--
+-- The function turns sequential scans off, because the planner prefers one on an empty table. See
+-- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
+CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  with_copies text := '';
+BEGIN
+  parts := parts || jsonb_build_object(
+    'insert', outbox_home.outbox_fill($template$INSERT INTO {{table}} AS outbox ({{columns}}, published_at)
+        SELECT event.*, now()
+        FROM ({{events}}) AS event$template$::text, parts),
+    'delete_inserted', outbox_home.outbox_fill('DELETE FROM {{table}} AS outbox WHERE outbox.ctid = {{inserted_rows}}'::text, parts));
+
+  IF copy_setting IS NOT NULL THEN
+    with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
+      -- A safety copy keeps the event in case the slot is lost.
+      WITH inserted AS (
+        {{insert}}
+        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
+      stored AS (
+        {{copy}})
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      {{delete_inserted}};
+    ELS$template$::text,
+      parts || jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting), 'copy', outbox_home.outbox_template_copy(outbox, 'inserted'::text)));
+  END IF;
+
+  RETURN outbox_home.outbox_fill($template$
+  -- The relay reads the insert from the WAL, so the row is deleted at once.
+  DECLARE
+    inserted_rows tid[];
+    deleted bigint;
+  BEGIN
+    {{with_copies}}IF current_setting('transaction_isolation') = 'serializable' THEN
+      -- Deleting by ID would lock an index page, which makes concurrent writers fail.
+      WITH inserted AS (
+        {{insert}}
+        RETURNING outbox.ctid AS row)
+      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+
+      {{delete_inserted}};
+    ELSE
+      {{insert}};
+
+      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      DELETE FROM {{table}} AS outbox WHERE outbox.id = {{given_ids}};
+    END IF;
+
+    -- A trigger or a rule can skip or change a row.
+    GET DIAGNOSTICS deleted = ROW_COUNT;
+    {{require_deleted}}
+    RETURN {{id_result}};
+  END;$template$::text, parts || jsonb_build_object('with_copies', with_copies));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
