@@ -32,9 +32,9 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * <p>Delivery is at least once: consumers must expect duplicates and detect them by {@link
  * OutboxEvent#id()}, for example with {@link Inbox}.
  *
- * <p>A writer uses one statement text for any number of events, which pgjdbc prepares on the server
- * from its fifth use. The driver sends {@code BEGIN} and savepoints in the same packet. Other
- * drivers work too, but report less about an error.
+ * <p>A writer uses one statement for single events and one for lists, which pgjdbc prepares on the
+ * server from their fifth use. The driver sends {@code BEGIN} and savepoints in the same packet.
+ * Other drivers work too, but report less about an error.
  *
  * <p>Call it before the commit. A callback that runs after the commit has no transaction to join:
  * what it writes is lost, or commits on its own.

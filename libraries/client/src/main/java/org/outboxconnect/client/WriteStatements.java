@@ -1,9 +1,13 @@
 package org.outboxconnect.client;
 
+import static java.util.Objects.requireNonNull;
+
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.outboxconnect.client.OutboxWriter.Command;
@@ -25,27 +29,51 @@ final class WriteStatements {
           + " pg_catalog.hashtextextended('outbox ' || type || ' ' || id, 0) AS key"
           + " FROM ROWS FROM (pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[])) AS aggregate (type, id) ORDER BY key) AS keys";
 
+  /**
+   * One text for any number of events, so that the driver prepares it once. The casts let
+   * PostgreSQL, not the driver, turn text into uuid and jsonb: Vert.x accepts strings only for a
+   * parameter whose type is text[]. The IDs are known here, so their number is enough of an answer.
+   */
+  private static final String ARRAY_FORM =
+      "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
+
+  private static final String ROW_FORM =
+      "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
+
+  /** A further column for the array form. A DBA may have granted only that form. */
+  private static final String MAY_CALL_ROW_FORM =
+      ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
+
+  /** How a single event is written. The row form costs the server less. */
+  private enum SingleEvents {
+    UNDECIDED,
+    ROW_FORM,
+    ARRAY_FORM
+  }
+
   private final String function;
   private final boolean locksAggregates;
   private final BiPredicate<String, String> isHeld;
-  private final String sql;
+  private final AtomicReference<SingleEvents> singleEvents;
+  private final String arrayForm;
+  private final String rowForm;
 
   WriteStatements(String function, boolean locksAggregates) {
-    this(function, locksAggregates, (type, id) -> false);
-  }
-
-  private WriteStatements(
-      String function, boolean locksAggregates, BiPredicate<String, String> isHeld) {
-    this.isHeld = isHeld;
     this.function = function;
     this.locksAggregates = locksAggregates;
-    // One text for one event and for many, so that the driver prepares it once. The casts let
-    // PostgreSQL, not the driver, turn text into uuid and jsonb: Vert.x accepts strings only for
-    // a parameter whose type is text[]. The ids are known here: the
-    // function sees to it that each event is written, and their number is enough of an answer.
-    sql =
-        "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))"
-            .formatted(function);
+    this.isHeld = (type, id) -> false;
+    this.singleEvents = new AtomicReference<>(SingleEvents.UNDECIDED);
+    this.arrayForm = ARRAY_FORM.formatted(function);
+    this.rowForm = ROW_FORM.formatted(function);
+  }
+
+  private WriteStatements(WriteStatements other, BiPredicate<String, String> isHeld) {
+    this.function = other.function;
+    this.locksAggregates = other.locksAggregates;
+    this.isHeld = isHeld;
+    this.singleEvents = other.singleEvents;
+    this.arrayForm = other.arrayForm;
+    this.rowForm = other.rowForm;
   }
 
   boolean locksAggregates() {
@@ -53,11 +81,11 @@ final class WriteStatements {
   }
 
   WriteStatements withoutLocks(BiPredicate<String, String> held) {
-    return new WriteStatements(function, locksAggregates, isHeld.or(held));
+    return new WriteStatements(this, isHeld.or(held));
   }
 
   List<Command> commands(EventColumns columns) {
-    Command write = new Command(sql, columns.arguments());
+    Command write = new Command(arrayForm, columns.arguments());
     return locksAggregates
         ? List.of(new Command(LOCK, toLock(columns.aggregates())), write)
         : List.of(write);
@@ -78,8 +106,14 @@ final class WriteStatements {
    */
   void execute(Connection connection, EventColumns columns, String what) throws SQLException {
     try {
-      for (Command command : commands(columns)) {
-        execute(connection, command);
+      if (locksAggregates) {
+        execute(connection, LOCK, toLock(columns.aggregates()));
+      }
+      List<String[]> arguments = columns.arguments();
+      switch (fitsRowForm(columns) ? requireNonNull(singleEvents.get()) : SingleEvents.ARRAY_FORM) {
+        case UNDECIDED -> writeAndDecide(connection, arguments);
+        case ROW_FORM -> writeRow(connection, arguments);
+        case ARRAY_FORM -> execute(connection, arrayForm, arguments);
       }
     } catch (SQLException e) {
       Call call = new Call(what, "function " + function, MIGRATIONS, GRANT, columns.ids());
@@ -87,14 +121,55 @@ final class WriteStatements {
     }
   }
 
-  private static void execute(Connection connection, Command command) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(command.sql())) {
-      int position = 0;
-      for (String[] array : command.parameters()) {
-        // pgjdbc sends an array of strings in binary form, so nothing is escaped or parsed.
-        statement.setArray(++position, connection.createArrayOf("text", array));
-      }
+  /** For JSON with an explicit topic, only the array form measures the text as it is given. */
+  private static boolean fitsRowForm(EventColumns columns) {
+    return columns.size() == 1
+        && (columns.topics().get(0) == null || columns.firstBinary() != OutboxException.NO_EVENT);
+  }
+
+  private void writeAndDecide(Connection connection, List<String[]> arguments) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(arrayForm + MAY_CALL_ROW_FORM)) {
+      bind(connection, statement, arguments);
+      statement.setString(arguments.size() + 1, function);
       statement.execute();
+      try (ResultSet answer = statement.getResultSet()) {
+        boolean mayCall = answer != null && answer.next() && answer.getBoolean(2);
+        singleEvents.set(mayCall ? SingleEvents.ROW_FORM : SingleEvents.ARRAY_FORM);
+      }
+    }
+  }
+
+  /** The array form takes the ID first, and the row form last. */
+  private void writeRow(Connection connection, List<String[]> arguments) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(rowForm)) {
+      for (int position = 1; position < arguments.size(); position++) {
+        statement.setString(position, arguments.get(position)[0]);
+      }
+      statement.setString(arguments.size(), arguments.get(0)[0]);
+      statement.execute();
+    } catch (SQLException failure) {
+      if ("42501".equals(failure.getSQLState())) { // the writer may serve several roles
+        singleEvents.set(SingleEvents.ARRAY_FORM);
+      }
+      throw failure;
+    }
+  }
+
+  private static void execute(Connection connection, String sql, List<String[]> arrays)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      bind(connection, statement, arrays);
+      statement.execute();
+    }
+  }
+
+  private static void bind(
+      Connection connection, PreparedStatement statement, List<String[]> arrays)
+      throws SQLException {
+    int position = 0;
+    for (String[] array : arrays) {
+      // pgjdbc sends an array of strings in binary form, so nothing is escaped or parsed.
+      statement.setArray(++position, connection.createArrayOf("text", array));
     }
   }
 }

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaScripts;
+import org.postgresql.PGConnection;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxWriterIT {
@@ -226,7 +228,7 @@ class OutboxWriterIT {
       connection.rollback();
 
       execute(connection, "SET LOCAL search_path = pg_catalog");
-      assertThatThrownBy(() -> writer.append(connection, anEvent().build()))
+      assertThatThrownBy(() -> OutboxWriter.builder().build().append(connection, anEvent().build()))
           .isInstanceOf(MissingSchemaException.class)
           .hasMessageContainingAll(
               "has no function \"outbox_write\"",
@@ -239,10 +241,11 @@ class OutboxWriterIT {
   @Test
   void should_say_to_rename_it_back_when_the_schema_was_renamed() throws SQLException {
     try (Connection connection = database.begin()) {
-      execute(connection, "ALTER SCHEMA public RENAME TO sales; SET LOCAL search_path = sales");
-      assertThatThrownBy(() -> writer.append(connection, anEvent().build()))
+      execute(
+          connection, "ALTER SCHEMA outbox_connect RENAME TO sales; SET LOCAL search_path = sales");
+      assertThatThrownBy(() -> OutboxWriter.builder().build().append(connection, anEvent().build()))
           .isInstanceOf(MissingSchemaException.class)
-          .hasMessageContainingAll("public", "rename it back");
+          .hasMessageContainingAll("outbox_connect", "rename it back");
       connection.rollback();
     }
   }
@@ -257,6 +260,51 @@ class OutboxWriterIT {
     }
 
     assertThat(decoded()).hasSize(1);
+  }
+
+  @Test
+  void should_call_the_row_form_only_if_the_role_may() throws SQLException {
+    database.execute(
+        """
+        CREATE ROLE narrow LOGIN PASSWORD 'narrow';
+        GRANT USAGE ON SCHEMA outbox_connect TO narrow;
+        GRANT EXECUTE ON FUNCTION outbox_write(uuid[], text[], text[], text[], text[], text[]) TO narrow""");
+
+    try (Connection narrow = database.dataSource().getConnection("narrow", "narrow");
+        Connection owner = database.connect()) {
+      assertThat(secondStatement(newWriter(), narrow)).contains("::text[]");
+      OutboxWriter shared = newWriter();
+      assertThat(secondStatement(shared, owner)).doesNotContain("::text[]");
+
+      assertThatThrownBy(() -> shared.append(narrow, anEvent().build()))
+          .hasMessageContaining("outbox_write");
+      narrow.rollback();
+      assertThat(secondStatement(shared, narrow)).contains("::text[]");
+    }
+
+    assertThat(decoded()).hasSize(6);
+  }
+
+  private static OutboxWriter newWriter() {
+    return OutboxWriter.builder().table("outbox_connect.outbox").build();
+  }
+
+  private static String secondStatement(OutboxWriter tested, Connection connection)
+      throws SQLException {
+    connection.setAutoCommit(false);
+    tested.append(connection, anEvent().build());
+    tested.append(connection, anEvent().build());
+    try (Connection observer = database.connect()) {
+      String statement =
+          Queries.query(
+                  observer,
+                  "SELECT query FROM pg_stat_activity WHERE pid = ?",
+                  row -> row.getString(1),
+                  connection.unwrap(PGConnection.class).getBackendPID())
+              .get(0);
+      connection.commit();
+      return statement;
+    }
   }
 
   private void assertRefused(Connection connection, OutboxEvent event, String problem) {
