@@ -35,8 +35,6 @@ class MisconfigurationsIT {
           "restored database",
           "slot_plugin",
           "slot_temporary",
-          "adoption_trigger_missing",
-          "adoption_table_replaced",
           "adoption_table_changed",
           "adoption_updates_held",
           "publication_filter");

@@ -158,7 +158,8 @@ public final class CdcPipeline implements BeforeAllCallback, AfterAllCallback, T
     run(
         "CREATE SCHEMA " + SALES,
         "CREATE SCHEMA IF NOT EXISTS " + home,
-        "ALTER DATABASE %s SET search_path = %s".formatted(DATABASE, SALES));
+        "ALTER DATABASE %s SET search_path = %s"
+            .formatted(DATABASE, home.equals("public") ? SALES + ", public" : SALES));
     try (Connection superuser = superuser();
         Statement statement = superuser.createStatement()) {
       statement.execute("SET search_path = " + home);
