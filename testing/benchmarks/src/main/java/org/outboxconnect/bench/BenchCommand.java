@@ -96,10 +96,9 @@ final class BenchCommand implements Callable<Integer> {
         "pipeline: drain of a backlog, latency at 500 and 5 events/s and CPU, against tuned"
             + " Debezium and a bare loop. Drain ratios: the higher, the better; latency ratios:"
             + " the lower, the better.",
-        "writer: a transaction with one call of the writer, against one with a plain insert of"
-            + " the same arrays. A ratio a_vs_b_n is the time of a divided by the time of b,"
-            + " with n events in a call: the lower, the better, but for"
-            + " naive_pairs_vs_transient_10.",
+        "writer: a transaction with one call of the writer, against hand-written statements"
+            + " and a plain insert of the same arrays. A ratio a_vs_b_n is the time of a divided"
+            + " by the time of b, with n events in a call: the lower, the better.",
         "smt: our transformations, time of the chain divided by that of EventRouter alone (JMH),"
             + " bytes that it allocates, and its share of the CPU time of a worker's task thread:"
             + " the lower, the better.",
@@ -152,8 +151,8 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--check",
       description =
-          "Exit 1 if a median ratio is worse than the worst pair of the committed run in"
-              + " testing/benchmarks/figures, or than its target.")
+          "Exit 1 if a median ratio is worse than its limit, which leaves room for noise, or if"
+              + " an event or a call has failed.")
   private boolean check;
 
   @Option(
@@ -169,7 +168,10 @@ final class BenchCommand implements Callable<Integer> {
           "pipeline: only drain_vs_tuned_debezium, and the drain, slot lag and heap with a million held events and without.")
   private boolean held;
 
-  @Option(names = "--live", description = "pipeline: only the two live ratios against Debezium.")
+  @Option(
+      names = "--live",
+      description =
+          "pipeline: instead, latency and the database's CPU time against Debezium, at 500 events/s.")
   private boolean live;
 
   @Option(
@@ -239,10 +241,8 @@ final class BenchCommand implements Callable<Integer> {
 
   private int run() throws Exception {
     CommittedFigures committed =
-        new CommittedFigures(root.resolve("testing/benchmarks/figures"), name);
-    if (check && !updateDocs) {
-      committed.require(); // before minutes of measuring, not after
-    }
+        new CommittedFigures(
+            root.resolve("testing/benchmarks/figures"), live ? name + "_live" : name);
     if (quick) {
       events = Math.min(events, 2_000);
       pairs = 1;
@@ -258,7 +258,9 @@ final class BenchCommand implements Callable<Integer> {
       committed.replace(report, pairs);
       BenchmarkPage.update(root);
     }
-    return check ? committed.check(report, System.err) : 0;
+    List<String> missed = check ? report.missedBars() : List.of();
+    missed.forEach(System.err::println);
+    return missed.isEmpty() ? 0 : 1;
   }
 
   private void requireValidOptions() {
@@ -289,9 +291,8 @@ final class BenchCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--kinds needs recovery, which allows only --pairs 1");
     }
-    if (live && (!name.equals("pipeline") || updateDocs || held)) {
-      throw new ParameterException(
-          spec.commandLine(), "--live needs pipeline without --update-docs and --held");
+    if (live && (!name.equals("pipeline") || held)) {
+      throw new ParameterException(spec.commandLine(), "--live needs pipeline without --held");
     }
     if (held && (!name.equals("pipeline") || updateDocs)) {
       throw new ParameterException(

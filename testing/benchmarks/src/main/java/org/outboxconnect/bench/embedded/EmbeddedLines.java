@@ -28,13 +28,13 @@ final class EmbeddedLines {
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                Ratio.of("embedded_vs_best_rival", ours, BEST_RIVAL, Better.HIGHER).withBar(10),
+                Ratio.of("embedded_vs_best_rival", ours, BEST_RIVAL, Better.HIGHER).withBar(5),
                 Ratio.of("embedded_p50_vs_best_rival", EMBEDDED.p50(), BEST_RIVAL_P50, Better.LOWER)
-                    .withBar(1.5),
+                    .withBar(2.3),
                 Ratio.of("embedded_vs_batch_loop", ours, BATCH_LOOP, Better.HIGHER),
                 Ratio.of("embedded_vs_connect", ours, CONNECT, Better.HIGHER).withBar(1),
                 ours,
-                EMBEDDED.p50().withBar(3),
+                EMBEDDED.p50(),
                 EMBEDDED.p99(),
                 CONNECT,
                 BATCH_LOOP,

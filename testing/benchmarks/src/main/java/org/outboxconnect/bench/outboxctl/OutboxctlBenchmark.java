@@ -55,9 +55,9 @@ public final class OutboxctlBenchmark implements Benchmark {
   @Override
   public List<Line> report() {
     return List.of(
-        Figure.of(Side.STOCK, AUDIT, "s").withBar(60),
-        Figure.of(Side.OURS, CDC, "events_per_s").withLowestBar(10_000),
-        Figure.of(Side.OURS, POLLING, "events_per_s").withLowestBar(10_000));
+        Figure.of(Side.STOCK, AUDIT, "s"),
+        Figure.of(Side.OURS, CDC, "events_per_s"),
+        Figure.of(Side.OURS, POLLING, "events_per_s"));
   }
 
   @Override

@@ -11,11 +11,9 @@ import java.util.OptionalDouble;
  * @param side whose runs have it
  * @param key its key among the values of a run
  * @param unit for example {@code events_per_s}
- * @param better which way is better, where there is a bar
- * @param bar the worst median that is good enough, if there is such a promise
+ * @param countsFailures whether anything but zero fails a check
  */
-public record Figure(
-    String name, Side side, String key, String unit, Ratio.Better better, OptionalDouble bar)
+public record Figure(String name, Side side, String key, String unit, boolean countsFailures)
     implements Line {
 
   /** Refuses nulls. */
@@ -24,13 +22,11 @@ public record Figure(
     requireNonNull(side, "side");
     requireNonNull(key, "key");
     requireNonNull(unit, "unit");
-    requireNonNull(better, "better");
-    requireNonNull(bar, "bar");
   }
 
   /** A figure that promises nothing. */
   public Figure(String name, Side side, String key, String unit) {
-    this(name, side, key, unit, Ratio.Better.LOWER, OptionalDouble.empty());
+    this(name, side, key, unit, false);
   }
 
   /** A figure of which only one side has one: its key is its name. */
@@ -38,13 +34,19 @@ public record Figure(
     return new Figure(name, side, name, unit);
   }
 
-  /** The same with a bar: the highest median that is good enough. */
-  public Figure withBar(double highest) {
-    return new Figure(name, side, key, unit, Ratio.Better.LOWER, OptionalDouble.of(highest));
+  /** The same as a count of failures. */
+  public Figure asFailures() {
+    return new Figure(name, side, key, unit, true);
   }
 
-  /** The same with a bar: the lowest median that is good enough. */
-  public Figure withLowestBar(double lowest) {
-    return new Figure(name, side, key, unit, Ratio.Better.HIGHER, OptionalDouble.of(lowest));
+  @Override
+  public Ratio.Better better() {
+    return Ratio.Better.LOWER;
+  }
+
+  /** Times and rates depend on the machine, so they have none. */
+  @Override
+  public OptionalDouble bar() {
+    return countsFailures ? OptionalDouble.of(0) : OptionalDouble.empty();
   }
 }

@@ -50,19 +50,6 @@ public record Ratio(
     };
   }
 
-  /** Tells whether a ratio is worse than another. */
-  public boolean isWorse(double found, double other) {
-    return better.isWorse(found, other);
-  }
-
-  /** The pair of a spread that is worst for us. */
-  public double worst(double min, double max) {
-    return switch (better) {
-      case HIGHER -> min;
-      case LOWER -> max;
-    };
-  }
-
   /** What is made of the two figures. */
   public enum Form {
     QUOTIENT,

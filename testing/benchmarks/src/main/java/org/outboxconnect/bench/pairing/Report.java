@@ -1,7 +1,6 @@
 package org.outboxconnect.bench.pairing;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,37 +34,28 @@ public final class Report {
     return lines;
   }
 
-  /** A line {@code TARGET <name> <min|max> <value>} for each bar. */
-  public List<String> targets() {
-    List<String> targets = new ArrayList<>();
+  /** A sentence for each line whose median is worse than its bar. */
+  public List<String> missedBars() {
+    List<String> missed = new ArrayList<>();
     for (Line line : content) {
-      String limit = line.better() == Ratio.Better.HIGHER ? "min" : "max";
-      line.bar()
-          .ifPresent(bar -> targets.add("TARGET %s %s %s".formatted(line.name(), limit, bar)));
-    }
-    return targets;
-  }
-
-  /** The ratios with their spread, in the order of the report. */
-  public Map<Ratio, Spread> ratios() {
-    Map<Ratio, Spread> ratios = new LinkedHashMap<>();
-    for (Line line : content) {
-      if (line instanceof Ratio ratio) {
-        ratios.put(ratio, spread(ratio));
+      if (line.bar().isEmpty()) {
+        continue;
+      }
+      double bar = line.bar().getAsDouble();
+      double median =
+          (line instanceof Ratio ratio ? spread(ratio) : Spread.of(values((Figure) line).values()))
+              .median();
+      if (line.better().isWorse(median, bar)) {
+        missed.add(
+            String.format(
+                Locale.ROOT,
+                "%s: median %.3f is worse than the limit %.3f",
+                line.name(),
+                median,
+                bar));
       }
     }
-    return ratios;
-  }
-
-  /** The figures with a bar, and their spread, in the order of the report. */
-  public Map<Figure, Spread> figuresWithBar() {
-    Map<Figure, Spread> figures = new LinkedHashMap<>();
-    for (Line line : content) {
-      if (line instanceof Figure figure && figure.bar().isPresent()) {
-        figures.put(figure, Spread.of(values(figure).values()));
-      }
-    }
-    return figures;
+    return missed;
   }
 
   private Spread spread(Ratio ratio) {

@@ -24,8 +24,8 @@ import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectorFile;
 
 /**
- * The servers and relays of the pipeline benchmark. Relays never run at the same time. They share
- * one stack, except for exactly-once, which is a setting of the worker.
+ * The servers and relays of the pipeline benchmark. Only one relay runs at a time. They share one
+ * stack, except for exactly-once, which is a setting of the worker.
  */
 final class Contenders implements AutoCloseable {
 

@@ -4,9 +4,11 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Line;
 import org.outboxconnect.bench.pairing.Side;
@@ -26,6 +28,9 @@ public final class PipelineBenchmark implements Benchmark {
   /** The JVMs compile the code for small requests only after thousands of them. */
   private static final int WARM_UP_SECONDS = 30;
 
+  /** No other relay warms up the servers. A run is void after a minute. */
+  private static final int LIVE_WARM_UP_SECONDS = 55;
+
   /** Writing one event per transaction is slow, so that backlog is this many times smaller. */
   private static final int SINGLE_EVENT_DIVISOR = 5;
 
@@ -44,9 +49,14 @@ public final class PipelineBenchmark implements Benchmark {
   private final int seconds;
   private final int closeDrains;
   private final Scope scope;
+  private final LiveSlices live;
+
+  /** One live run measures both sides. These are the values that were not yet requested. */
+  private final Map<Side, Map<String, Double>> pendingLive = new EnumMap<>(Side.class);
 
   /** What a run measures. */
   public enum Scope {
+    /** The drains, and latency against the bare loop. */
     ALL,
     /** The drains against Debezium and with held events. */
     HELD,
@@ -70,6 +80,7 @@ public final class PipelineBenchmark implements Benchmark {
     this.seconds = quick ? 3 : SECONDS;
     this.closeDrains = quick ? 1 : 3;
     this.backlog = backlog;
+    this.live = new LiveSlices(contenders, busyPerSecond, seconds, progress);
   }
 
   @Override
@@ -83,6 +94,9 @@ public final class PipelineBenchmark implements Benchmark {
 
   @Override
   public Map<String, Double> run(Side side, int round) throws Exception {
+    if (scope == Scope.LIVE) {
+      return live(side, round);
+    }
     Map<String, Double> values = new LinkedHashMap<>();
     for (Contender contender : contendersOf(side)) {
       int connectors = round == 0 && contender == Contender.EXACTLY_ONCE ? WARM_UP_CONNECTORS : 1;
@@ -97,11 +111,19 @@ public final class PipelineBenchmark implements Benchmark {
     return values;
   }
 
+  private Map<String, Double> live(Side side, int round) throws Exception {
+    if (!pendingLive.containsKey(side)) {
+      int cold = Math.min(backlog, LIVE_WARM_UP_SECONDS * busyPerSecond);
+      pendingLive.putAll(round == 0 ? live.warmUp(cold) : live.measure());
+    }
+    return Objects.requireNonNull(pendingLive.remove(side));
+  }
+
   private List<Contender> contendersOf(Side side) {
     return switch (scope) {
       case ALL -> PipelineLines.contenders(side);
       case HELD -> List.of(side == Side.OURS ? Contender.OURS : Contender.DEBEZIUM);
-      case LIVE -> List.of(side == Side.OURS ? Contender.OURS : Contender.LIVE_DEBEZIUM);
+      case LIVE -> List.of();
     };
   }
 
@@ -112,10 +134,7 @@ public final class PipelineBenchmark implements Benchmark {
   private Map<String, Double> measure(Contender contender, RunningRelay relay, int round)
       throws Exception {
     Map<String, Double> values = new LinkedHashMap<>();
-    if (scope == Scope.LIVE || contender == Contender.LIVE_DEBEZIUM) {
-      busyRate(contender, relay, round, values);
-      return values;
-    } else if (scope == Scope.ALL
+    if (scope == Scope.ALL
         && List.of(Contender.OURS, Contender.DIRECT, Contender.BARE).contains(contender)) {
       busyRate(contender, relay, round, values);
       if (round > 0) {
@@ -162,14 +181,12 @@ public final class PipelineBenchmark implements Benchmark {
   private void busyRate(
       Contender contender, RunningRelay relay, int round, Map<String, Double> values)
       throws Exception {
-    int coldSeconds = scope == Scope.LIVE ? 2 * WARM_UP_SECONDS : WARM_UP_SECONDS; // fewer relays
-    relay.warmUp(Math.min(backlog, (round == 0 ? coldSeconds : 1) * busyPerSecond), busyPerSecond);
+    relay.warmUp(
+        Math.min(backlog, (round == 0 ? WARM_UP_SECONDS : 1) * busyPerSecond), busyPerSecond);
     if (round == 0) {
       return;
     }
-    DatabaseCpu cpu = contenders.startDatabaseClock(contender);
     Latency busy = relay.latency(seconds * busyPerSecond, busyPerSecond);
-    values.put(contender.key(PipelineLines.DATABASE_CPU), cpu.micros() / (seconds * busyPerSecond));
     values.put(contender.key(PipelineLines.P50), busy.percentileMillis(50));
     values.put(contender.key(PipelineLines.P99), busy.percentileMillis(99));
   }

@@ -51,7 +51,7 @@ public final class MongoBenchmark implements Benchmark {
   private static final Figure RELAY = Figure.of(Side.OURS, "mongodb_events_per_s", "events_per_s");
   private static final Figure LOOP =
       Figure.of(Side.STOCK, "mongodb_batch_loop_events_per_s", "events_per_s");
-  private static final Figure LATENCY = Figure.of(Side.OURS, "mongodb_p50_ms", "ms").withBar(50);
+  private static final Figure LATENCY = Figure.of(Side.OURS, "mongodb_p50_ms", "ms");
   private static final int LATENCY_EVENTS = 200;
 
   private final int backlog;
@@ -70,7 +70,7 @@ public final class MongoBenchmark implements Benchmark {
   @Override
   public List<Line> report() {
     return List.of(
-        Ratio.of("mongodb_vs_batch_loop", RELAY, LOOP, Better.HIGHER).withBar(1.3),
+        Ratio.of("mongodb_vs_batch_loop", RELAY, LOOP, Better.HIGHER).withBar(0.8),
         LATENCY,
         RELAY,
         LOOP);

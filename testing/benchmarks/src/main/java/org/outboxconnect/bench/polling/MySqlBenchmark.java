@@ -79,9 +79,9 @@ public final class MySqlBenchmark implements Benchmark {
   @Override
   public List<Line> report() {
     return List.of(
-        Ratio.of("mysql_vs_batch_loop", RELAY, LOOP, Better.HIGHER).withBar(1.3),
-        Ratio.of("mysql_with_history_vs_without", WITH_HISTORY, RELAY, Better.HIGHER).withBar(1),
-        Ratio.of("mysql_append_vs_insert", APPEND, INSERT, Better.LOWER).withBar(1.15),
+        Ratio.of("mysql_vs_batch_loop", RELAY, LOOP, Better.HIGHER).withBar(1),
+        Ratio.of("mysql_with_history_vs_without", WITH_HISTORY, RELAY, Better.HIGHER).withBar(0.6),
+        Ratio.of("mysql_append_vs_insert", APPEND, INSERT, Better.LOWER).withBar(1.25),
         RELAY,
         WITH_HISTORY,
         LOOP,

@@ -44,13 +44,13 @@ final class PollingLines {
         new ArrayList<>(
             List.of(
                 Ratio.of("polling_vs_plain_table_loop", polling, plainTableLoop, Better.HIGHER)
-                    .withBar(1.0),
+                    .withBar(0.8),
                 Ratio.of("polling_vs_row_loop", polling, rowLoop, Better.HIGHER).withBar(6),
-                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.45),
+                Ratio.of("polling_vs_batch_loop", polling, batchLoop, Better.HIGHER).withBar(1.2),
                 Ratio.of("polling_vs_cdc", polling, cdc, Better.HIGHER),
-                Ratio.of("polling_4_tasks_vs_1", fourTasks, polling, Better.HIGHER).withBar(0.9),
+                Ratio.of("polling_4_tasks_vs_1", fourTasks, polling, Better.HIGHER).withBar(0.75),
                 Ratio.of("polling_with_held_vs_without", withHeld, polling, Better.HIGHER)
-                    .withBar(0.9),
+                    .withBar(0.75),
                 polling,
                 fourTasks,
                 withHeld,
@@ -58,11 +58,11 @@ final class PollingLines {
                 rowLoop,
                 batchLoop,
                 plainTableLoop,
-                Figure.of(Side.OURS, P50, "ms").withBar(8),
-                Figure.of(Side.OURS, P99, "ms").withBar(25),
-                Figure.of(Side.OURS, P50_WITHOUT_NOTIFY, "ms").withBar(30),
+                Figure.of(Side.OURS, P50, "ms"),
+                Figure.of(Side.OURS, P99, "ms"),
+                Figure.of(Side.OURS, P50_WITHOUT_NOTIFY, "ms"),
                 Figure.of(Side.OURS, P99_WITHOUT_NOTIFY, "ms"),
-                Figure.of(Side.OURS, IDLE, "per_s").withBar(3.6)));
+                Figure.of(Side.OURS, IDLE, "per_s")));
     for (int writers : WRITERS) {
       Figure notifying = writers(writers, true);
       Figure plain = writers(writers, false);

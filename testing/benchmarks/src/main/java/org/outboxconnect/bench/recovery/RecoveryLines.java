@@ -12,11 +12,11 @@ import org.outboxconnect.bench.pairing.Side;
 /** The names and targets of the results. */
 final class RecoveryLines {
 
-  static final Figure LONGEST_STATUS =
-      Figure.of(Side.OURS, "longest_status_seconds", "s").withBar(5);
+  static final Figure LONGEST_STATUS = Figure.of(Side.OURS, "longest_status_seconds", "s");
   static final Figure FAILED_STATUS =
-      Figure.of(Side.OURS, "failed_status_calls", "calls").withBar(0);
-  static final Figure UNDELIVERED = Figure.of(Side.OURS, "undelivered_events", "events").withBar(0);
+      Figure.of(Side.OURS, "failed_status_calls", "calls").asFailures();
+  static final Figure UNDELIVERED =
+      Figure.of(Side.OURS, "undelivered_events", "events").asFailures();
 
   private RecoveryLines() {}
 

@@ -88,12 +88,24 @@ public final class RunningRelay implements Workload {
   }
 
   private void drain(int backlog, Writing writing, LongConsumer clock) throws Exception {
-    control.stop();
-    side.awaitIdle(stack.postgres());
+    stop();
     writing.run();
     written += backlog;
     control.resume();
     reader.readUntil(written, DRAIN_TIMEOUT, clock);
+  }
+
+  /** Stops the connector, and waits until its slot is idle. */
+  public void stop() throws Exception {
+    control.stop();
+    side.awaitIdle(stack.postgres());
+  }
+
+  /** Resumes the connector, and waits until it has relayed an event. */
+  public void resume() throws Exception {
+    control.resume();
+    writers.backlog(written++, 1);
+    reader.readUntil(written, START_TIMEOUT, sequence -> {});
   }
 
   /** Events per second of a drained backlog that has one event in each transaction. */

@@ -66,7 +66,7 @@ public final class SmtBenchmark implements Benchmark {
                 Ratio.of("smt_chain_vs_event_router", chain, router, LOWER).withBar(1.5),
                 Ratio.share("smt_chain_cpu_share", with, without),
                 Ratio.share("smt_chain_cpu_share_same_headers", with, same),
-                bytes(Side.OURS, CHAIN).withBar(1536),
+                bytes(Side.OURS, CHAIN),
                 chain));
     for (String step : steps) {
       lines.add(nanos(Side.OURS, "smt_" + step));

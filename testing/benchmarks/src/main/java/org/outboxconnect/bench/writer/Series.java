@@ -34,20 +34,26 @@ final class Series {
   private long serverNanos;
 
   /**
-   * Connects.
+   * Takes over the connection.
    *
    * @param name name of the figure
    * @param batch events in a call
    * @param durable whether a commit waits for the flush of its WAL
    */
-  Series(String name, int batch, boolean durable, Call call, WriterDatabase database)
+  Series(
+      String name,
+      int batch,
+      boolean durable,
+      Call call,
+      Connection connection,
+      WriterDatabase database)
       throws SQLException {
     this.name = name;
     this.batch = batch;
     this.call = call;
     this.durable = durable;
     this.database = database;
-    connection = database.connect();
+    this.connection = connection;
     try (Statement statement = connection.createStatement()) {
       statement.execute("SET synchronous_commit = " + (durable ? "on" : "off"));
       try (ResultSet pid = statement.executeQuery("SELECT pg_backend_pid()")) {
@@ -64,6 +70,10 @@ final class Series {
 
   boolean isDurable() {
     return durable;
+  }
+
+  boolean isLong() {
+    return durable || batch > 10;
   }
 
   /** Forgets what was measured and makes room for so many transactions. */

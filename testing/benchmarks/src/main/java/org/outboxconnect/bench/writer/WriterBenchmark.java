@@ -1,6 +1,5 @@
 package org.outboxconnect.bench.writer;
 
-import static org.outboxconnect.bench.pairing.Ratio.Better.HIGHER;
 import static org.outboxconnect.bench.pairing.Ratio.Better.LOWER;
 
 import java.sql.SQLException;
@@ -20,30 +19,22 @@ import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 
 /**
- * What a transaction with one call of {@code OutboxWriter} costs, beside a transaction with one
- * plain insert into an outbox, and beside hand-written statements on ordinary tables. A round
- * interleaves the series of both sides in short slices, so that changes in the machine's speed
- * affect them equally.
- *
- * <p>The flush of a durable commit would hide most of the difference: the ratios with bars are
- * those of {@code synchronous_commit = off}.
+ * What a transaction with one call of {@code OutboxWriter} costs, beside hand-written statements on
+ * ordinary tables, and beside one plain insert into an outbox. A round interleaves the series of
+ * both sides in short slices, so that changes in the machine's speed affect them equally.
  */
 public final class WriterBenchmark implements Benchmark {
 
   private static final int SLICES = 50;
 
-  /** Flushes take long: a tenth of the transactions gives the median just as well. */
-  private static final int DURABLE_SHARE = 10;
-
-  private static final String SLOT_CHECK = "slot_check";
+  /** Long transactions give their median with a tenth as many. */
+  private static final int LONG_SHARE = 10;
 
   private final int transactions;
   private final WriterDatabase database;
   private final TemplateSend template;
   private final List<Series> ours;
   private final List<Series> stock;
-  private final Series single;
-  private final Series unread;
 
   /** The side of the last round whose values were not yet requested. */
   private final Map<Side, Map<String, Double>> pending = new EnumMap<>(Side.class);
@@ -63,42 +54,33 @@ public final class WriterBenchmark implements Benchmark {
     Call messages = writer(OutboxMode.WAL_MESSAGE, "outbox");
     Call insert = new PlainInsert(WriterDatabase.PLAIN);
     NaivePairs insertOnly = new NaivePairs(WriterDatabase.INSERT_ONLY);
-    unread = series("transient_1_unread_slot", 1, false, transientRows);
-    single = series("transient_1", 1, false, transientRows);
+    Call copying = writer(OutboxMode.TRANSIENT, WriterDatabase.COPYING);
+    Call handwritten = new NaivePairs(WriterDatabase.HANDWRITTEN);
     ours =
         List.of(
-            single,
-            series(
-                "transient_v11_1", 1, false, writer(OutboxMode.TRANSIENT, WriterDatabase.RELEASED)),
-            series(
-                "never_copying_1",
-                1,
-                false,
-                writer(OutboxMode.TRANSIENT, WriterDatabase.NEVER_COPYING)),
-            series("copying_1", 1, false, writer(OutboxMode.TRANSIENT, WriterDatabase.COPYING)),
-            series("template_1", 1, false, template),
-            series("transient_10", 10, false, transientRows),
-            series("wal_message_1", 1, false, messages),
-            series("wal_message_10", 10, false, messages),
-            series("retained_1", 1, false, retained),
-            series("retained_10", 10, false, retained),
-            series("adopted_1", 1, false, new PlainInsert(WriterDatabase.ADOPTED)),
-            series("transient_durable_1", 1, true, transientRows),
-            series("transient_durable_10", 10, true, transientRows));
+            series("transient_1", 1, transientRows),
+            series("copying_1", 1, copying),
+            series("template_1", 1, template),
+            series("transient_10", 10, transientRows),
+            series("transient_100", 100, transientRows),
+            series("wal_message_1", 1, messages),
+            series("wal_message_10", 10, messages),
+            series("retained_1", 1, retained),
+            series("adopted_1", 1, new PlainInsert(WriterDatabase.ADOPTED)),
+            order("order", transientRows),
+            order("copying_order", copying));
     stock =
         List.of(
-            series("handwritten_1", 1, false, new NaivePairs(WriterDatabase.HANDWRITTEN)),
+            series("handwritten_1", 1, handwritten),
             series(
                 "plain_insert_1",
                 1,
-                false,
                 (connection, one) -> insertOnly.insert(connection, one.get(0))),
-            series("insert_1", 1, false, insert),
-            series("spring_insert_1", 1, false, new SpringInsert(database)),
-            series("insert_10", 10, false, insert),
-            series("naive_pairs_10", 10, false, new NaivePairs(WriterDatabase.NAIVE)),
-            series("insert_durable_1", 1, true, insert),
-            series("insert_durable_10", 10, true, insert));
+            series("insert_1", 1, insert),
+            series("spring_insert_1", 1, new SpringInsert(database)),
+            series("insert_10", 10, insert),
+            series("insert_100", 100, insert),
+            order("handwritten_order", handwritten));
   }
 
   private static Call writer(OutboxMode mode, String table) {
@@ -106,44 +88,48 @@ public final class WriterBenchmark implements Benchmark {
     return writer::appendAll;
   }
 
-  private Series series(String name, int batch, boolean durable, Call call) throws SQLException {
-    return new Series(name, batch, durable, call, database);
+  /** The flush of a durable commit would hide most of the difference. */
+  private Series series(String name, int batch, Call call) throws SQLException {
+    return new Series(name, batch, false, call, database.connect(), database);
+  }
+
+  /** What a service sees: the event among other statements, over a network, with a flush. */
+  private Series order(String name, Call event) throws SQLException {
+    return new Series(name, 1, true, new Order(event), database.connectFromAfar(), database);
   }
 
   @Override
   public List<Line> report() {
+    Figure handwrittenOrder = micros(Side.STOCK, "handwritten_order");
     List<Line> lines =
         new ArrayList<>(
             List.of(
-                cost("transient", "handwritten", "_1").withBar(1.9),
-                cost("transient", "handwritten", "_1_cpu"),
+                Ratio.of(
+                        "order_vs_handwritten", micros(Side.OURS, "order"), handwrittenOrder, LOWER)
+                    .withBar(1.15),
+                Ratio.of(
+                        "copying_order_vs_handwritten",
+                        micros(Side.OURS, "copying_order"),
+                        handwrittenOrder,
+                        LOWER)
+                    .withBar(1.2),
+                cost("transient", "handwritten", "_1").withBar(1.8),
+                cost("transient", "handwritten", "_1_cpu").withBar(2.0),
+                cost("wal_message", "handwritten", "_1_cpu").withBar(1.35),
                 cost("transient", "plain_insert", "_1"),
                 cost("transient", "plain_insert", "_1_cpu"),
-                cost("transient", "insert", "_1").withBar(1.55),
-                amongOurs("transient_vs_v11_1", "transient_1", "transient_v11_1"),
-                amongOurs("transient_vs_never_copying_1", "transient_1", "never_copying_1")
-                    .withBar(1.02),
-                amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.3),
-                cost("template", "insert", "_1").withBar(2.8),
-                cost("template", "spring_insert", "_1").withBar(2.9),
-                cost("transient", "insert", "_10").withBar(1.35),
-                cost("wal_message", "insert", "_1").withBar(1.05),
-                cost("wal_message", "insert", "_10").withBar(1.0),
-                Ratio.of(
-                        "naive_pairs_vs_transient_10",
-                        micros(Side.STOCK, "naive_pairs_10"),
-                        micros(Side.OURS, "transient_10"),
-                        HIGHER)
-                    .withBar(3),
+                amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.5),
+                amongOurs("template_vs_transient_1", "template_1", "transient_1").withBar(2.2),
+                cost("template", "spring_insert", "_1"),
+                cost("transient", "insert", "_10").withBar(1.45),
+                cost("transient", "insert", "_100").withBar(1.45),
+                cost("wal_message", "insert", "_10").withBar(1.05),
                 cost("retained", "insert", "_1"),
-                cost("retained", "insert", "_10"),
-                cost("adopted", "insert", "_1"),
-                cost("transient_durable", "insert_durable", "_1"),
-                cost("transient_durable", "insert_durable", "_10")));
+                cost("adopted", "insert", "_1")));
     lines.addAll(figures(Side.OURS));
     lines.addAll(figures(Side.STOCK));
-    lines.add(micros(Side.OURS, SLOT_CHECK));
     lines.add(micros(Side.OURS, "transient_1_cpu"));
+    lines.add(micros(Side.OURS, "wal_message_1_cpu"));
     lines.add(micros(Side.STOCK, "handwritten_1_cpu"));
     lines.add(micros(Side.STOCK, "plain_insert_1_cpu"));
     return lines;
@@ -195,13 +181,15 @@ public final class WriterBenchmark implements Benchmark {
 
   private void measureRound() throws SQLException {
     database.reset();
-    measure(Stream.concat(ours.stream(), stock.stream()).toList());
+    // Between the long series, a short one would find its cached check of the slot expired.
+    for (boolean isLong : List.of(false, true)) {
+      measure(
+          Stream.concat(ours.stream(), stock.stream())
+              .filter(one -> one.isLong() == isLong)
+              .toList());
+    }
     pending.put(Side.STOCK, values(stock));
-    Map<String, Double> values = values(ours);
-    database.makeSlot();
-    measure(List.of(unread));
-    values.put(SLOT_CHECK, unread.medianMicros() - single.medianMicros());
-    pending.put(Side.OURS, values);
+    pending.put(Side.OURS, values(ours));
   }
 
   private static Map<String, Double> values(List<Series> all) {
@@ -226,7 +214,7 @@ public final class WriterBenchmark implements Benchmark {
   }
 
   private int transactionsOf(Series one) {
-    return Math.max(SLICES, one.isDurable() ? transactions / DURABLE_SHARE : transactions);
+    return Math.max(SLICES, one.isLong() ? transactions / LONG_SHARE : transactions);
   }
 
   @Override

@@ -1,10 +1,13 @@
 package org.outboxconnect.bench.writer;
 
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Map;
+import java.util.Properties;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -14,21 +17,16 @@ final class WriterDatabase implements AutoCloseable {
 
   static final String RETAINED = "retained";
   static final String PLAIN = "plain";
-  static final String NAIVE = "naive";
   static final String ADOPTED = "adopted";
   static final String COPYING = "copying";
-  static final String NEVER_COPYING = "never_copying";
 
   /** Ordinary tables, with a primary key and no checks. */
   static final String HANDWRITTEN = "handwritten";
 
   static final String INSERT_ONLY = "insert_only";
 
-  /** The outbox of release 0.2.0, whose schema ends with V11. */
-  static final String RELEASED = "v11.outbox";
+  private static final List<String> OTHER_OUTBOXES = List.of(RETAINED, PLAIN, COPYING);
 
-  private static final List<String> OTHER_OUTBOXES =
-      List.of(RETAINED, PLAIN, NAIVE, COPYING, NEVER_COPYING);
   private static final String SERVICE = "service";
 
   private final WorkFolder folder = WorkFolder.create();
@@ -44,6 +42,7 @@ final class WriterDatabase implements AutoCloseable {
             .setting("max_wal_size", "16GB")
             .start(folder);
     admin = postgres.connect();
+    execute(Order.TABLES);
     SchemaScripts.OUTBOX.apply(admin);
     SchemaScripts.ADMIN.apply(admin);
     execute("SELECT outbox_set_relay('cdc', messages => true)"); // or outbox_emit writes rows
@@ -56,7 +55,6 @@ final class WriterDatabase implements AutoCloseable {
     execute(
         "CREATE ROLE %s LOGIN PASSWORD '%s' IN ROLE outbox_writer, outbox_inserter"
             .formatted(SERVICE, SERVICE));
-    execute("GRANT SELECT, DELETE ON %s TO %s".formatted(NAIVE, SERVICE));
     execute(
         """
         CREATE TABLE %1$s (LIKE %2$s INCLUDING ALL);
@@ -71,26 +69,11 @@ final class WriterDatabase implements AutoCloseable {
           GRANT INSERT, SELECT, DELETE ON %1$s TO %2$s"""
               .formatted(table, SERVICE));
     }
-    relayWithCopiesAfter(COPYING, "0s");
-    relayWithCopiesAfter(NEVER_COPYING, "never");
+    execute(
+        "ALTER PUBLICATION outbox ADD TABLE %1$s; SELECT outbox_set_relay('cdc', outbox => '%1$s'), outbox_set_copy_after('0s', '%1$s')"
+            .formatted(COPYING));
     // As a healthy connector does, which keeps the default outbox from copying.
     execute("SELECT outbox_beat() FROM set_config('outbox.healthy_age', '1 day', true)");
-    installReleasedSchema();
-  }
-
-  private void relayWithCopiesAfter(String table, String after) throws SQLException {
-    execute(
-        "ALTER PUBLICATION outbox ADD TABLE %1$s; SELECT outbox_set_relay('cdc', outbox => '%1$s'), outbox_set_copy_after('%2$s', '%1$s')"
-            .formatted(table, after));
-  }
-
-  private void installReleasedSchema() throws SQLException {
-    execute("CREATE SCHEMA v11; SET search_path = v11; RESET outbox.table_name");
-    for (SchemaScripts.Script script : SchemaScripts.OUTBOX.scripts().subList(0, 11)) {
-      execute(script.text());
-    }
-    SchemaScripts.ROLES.apply(admin);
-    execute("ALTER PUBLICATION outbox ADD TABLE " + RELEASED + "; RESET search_path");
   }
 
   /**
@@ -101,12 +84,21 @@ final class WriterDatabase implements AutoCloseable {
     return postgres.connect(SERVICE, SERVICE);
   }
 
+  /** The same over a network. */
+  Connection connectFromAfar() throws SQLException {
+    Properties login = new Properties();
+    login.putAll(
+        Map.of(
+            "user", SERVICE, "password", SERVICE, "socketFactory", DistantSockets.class.getName()));
+    return DriverManager.getConnection(postgres.jdbcUrl(), login);
+  }
+
   /** Makes the state of a start: tables empty, no WAL held back, a slot that has been read. */
   void reset() throws SQLException {
     makeSlot();
     execute(
-        "TRUNCATE outbox, outbox_copies, %s, %s, %s"
-            .formatted(RELEASED, ADOPTED, String.join(", ", OTHER_OUTBOXES)));
+        "TRUNCATE outbox, outbox_copies, %s, %s"
+            .formatted(ADOPTED, String.join(", ", OTHER_OUTBOXES)));
     execute("TRUNCATE %s, %s".formatted(HANDWRITTEN, INSERT_ONLY));
     execute("CHECKPOINT");
     // As a connector does all the time. The writer remembers its look at a slot only if it is read.
@@ -116,8 +108,7 @@ final class WriterDatabase implements AutoCloseable {
             + " 'proto_version', '1', 'publication_names', 'outbox')");
   }
 
-  /** Makes the slot anew; nobody has read from it yet. */
-  void makeSlot() throws SQLException {
+  private void makeSlot() throws SQLException {
     execute("SELECT pg_drop_replication_slot('outbox')");
     execute("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
   }

@@ -19,18 +19,15 @@ import org.outboxconnect.bench.pairing.Side;
 class BenchmarkPageTest {
 
   @Test
-  void should_fill_in_results_without_their_targets() {
+  void should_fill_in_results() {
     Report report =
         new Report(
-            List.of(
-                Figure.of(Side.OURS, "rate", "per_s").withLowestBar(5000),
-                Figure.of(Side.OURS, "p50", "ms").withBar(1.5)),
+            List.of(Figure.of(Side.OURS, "rate", "per_s"), Figure.of(Side.OURS, "p50", "ms")),
             List.of(
                 new ResultsFile.Run(1, Side.OURS, Map.of("rate", 4000.0, "p50", 1.0)),
                 new ResultsFile.Run(2, Side.OURS, Map.of("rate", 5000.0, "p50", 2.0))));
     List<String> stored = new ArrayList<>(List.of("# today"));
     stored.addAll(report.lines());
-    stored.addAll(report.targets());
     String section = "Run: old\n| A | `rate` | 1 | 2 |\n| B | `p50` |\n| C | `gone` | 1 | |";
 
     assertThat(BenchmarkPage.fill(section, StoredRun.parse(stored)).lines())
