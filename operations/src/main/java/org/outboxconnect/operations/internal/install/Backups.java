@@ -27,9 +27,6 @@ final class Backups {
   private static final String IS_INSTALLER =
       "SELECT pg_has_role(?::regrole, current_user, 'USAGE')";
 
-  private static final String HAS_ROLE =
-      "SELECT pg_has_role(?, oid, 'USAGE') FROM pg_roles WHERE rolname = ?";
-
   private final Plan plan;
   private final PostgresDatabase database;
   private final String owner;
@@ -67,7 +64,7 @@ final class Backups {
     if (isNew) {
       // The roles and their members outlive a schema that was dropped.
       boolean writes =
-          writers.contains(owner) || database.holds(HAS_ROLE, owner, roles.name("writer"));
+          writers.contains(owner) || database.holds(Login.HAS_ROLE, owner, roles.name("writer"));
       plan(outbox, writes && !hasOtherWriters, OwnersGrant.grantOutbox());
     } else if (hasOtherWriters && OwnersGrant.exists(database)) {
       plan.sql(

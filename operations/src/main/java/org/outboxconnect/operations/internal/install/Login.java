@@ -31,7 +31,7 @@ final class Login {
   static final String COMMENT = "Created by outboxctl for database %s.";
   private static final String REPLACEABLE = " outboxctl may replace its password.";
 
-  private static final String HAS_ROLE =
+  static final String HAS_ROLE =
       "SELECT pg_has_role(?, oid, 'USAGE') FROM pg_roles WHERE rolname = ?";
 
   private static final String COMMENT_OF =
