@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -184,6 +185,7 @@ class AlertsTest {
       receiver.await(3);
       receiver.status = 200;
       awaitMetric("outbox_alert_deliveries_total{webhook=\"chat\"} 1.0");
+      Wait.require("the recovery to be logged", GENEROUS, () -> log.messages.size() >= 2);
 
       assertThat(log.messages)
           .containsExactly(
@@ -327,9 +329,14 @@ class AlertsTest {
   private static final class Captured extends Handler {
 
     final List<String> messages = new CopyOnWriteArrayList<>();
+    private final Set<Thread> earlier = Thread.getAllStackTraces().keySet();
 
     @Override
     public void publish(LogRecord record) {
+      Thread thread = Thread.currentThread();
+      if (thread.getName().startsWith("alerts-") && earlier.contains(thread)) {
+        return; // closing does not wait, so the webhook of another test can still log
+      }
       messages.add(MessageFormat.format(record.getMessage(), record.getParameters()));
     }
 

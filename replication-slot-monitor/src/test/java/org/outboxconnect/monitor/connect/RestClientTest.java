@@ -21,6 +21,7 @@ import org.outboxconnect.monitor.config.ConnectClusterConfig.Login;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.thread.SmallThreads;
+import org.outboxconnect.stack.process.Wait;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class RestClientTest {
@@ -111,13 +112,24 @@ class RestClientTest {
 
   @Test
   void should_end_in_time_when_a_worker_begins_to_answer_and_then_hangs() {
-    worker.hang("/a");
-    long begin = System.nanoTime();
-    Reading<byte[]> answer = client(worker.url()).get("/a", TimeLeft.of(Duration.ofMillis(500)));
-    assertThat(answer.whyUnknown()).contains(Reason.TIMED_OUT);
-    assertThat(worker.requests()).hasSize(1); // it was asked, and answered with a head
-    assertThat(Duration.ofNanos(System.nanoTime() - begin))
-        .isBetween(Duration.ofMillis(500), Duration.ofSeconds(10));
+    // On a busy machine, the timeout can cancel a request before the worker has it.
+    Wait.require("a request to arrive", Duration.ofMinutes(1), this::timesOutAfterArrival);
+  }
+
+  private boolean timesOutAfterArrival() throws IOException {
+    try (OddWorker hanging = new OddWorker().hang("/a")) {
+      RestClient client = client(hanging.url());
+      long begin = System.nanoTime();
+
+      Reading<byte[]> answer = client.get("/a", TimeLeft.of(Duration.ofMillis(500)));
+
+      assertThat(Duration.ofNanos(System.nanoTime() - begin))
+          .isBetween(Duration.ofMillis(500), Duration.ofSeconds(10));
+      assertThat(answer.whyUnknown()).contains(Reason.TIMED_OUT);
+      List<String> requests = hanging.requests();
+      assertThat(requests).hasSizeLessThanOrEqualTo(1);
+      return !requests.isEmpty();
+    }
   }
 
   @Test

@@ -52,9 +52,14 @@ class ServerLoopTest {
   @Test
   void should_poll_at_once_and_not_again_before_the_interval() {
     Counting round = new Counting(() -> {});
+    long closing;
     try (ServerLoop loop = ServerLoop.start("a", HOUR, round::run, round::end)) {
       Wait.require("the first round", GENEROUS, () -> round.rounds.get() == 1);
       assertThat(loop.isAlive(System.nanoTime())).isTrue();
+      closing = System.nanoTime();
+    }
+    if (System.nanoTime() - closing >= TimeUnit.SECONDS.toNanos(2)) { // close waits no longer
+      Wait.require("the end", GENEROUS, () -> round.ends.get() > 0);
     }
     assertThat(round.rounds).hasValue(1);
     assertThat(round.ends).hasValue(1);

@@ -50,20 +50,26 @@ class DropPartitionLocksIT extends DatabasePerTest {
       Sql.run(old, use);
       Background.await(database, olderThanASecond(old));
 
-      CompletableFuture<List<String>> dropping = drop(4);
+      String kept = "Kept partition daily_p20250101: process %d uses it%s.";
+      String tooLong = " and has been in a transaction for longer than a second";
+      String namesOld = kept.formatted(pid(old), tooLong);
+      // The drop names any one obstacle. It reads pg_locks and pg_stat_activity at different
+      // moments, so the writer can seem to hold a lock in a transaction of unknown age.
+      List<String> obstacles =
+          List.of(namesOld, kept.formatted(pid(writer), ""), kept.formatted(pid(writer), tooLong));
       int written = 0;
       List<String> queue = new ArrayList<>();
-      while (!dropping.isDone()) {
-        Sql.run(writer, APPEND);
-        written++;
-        queue.addAll(database.texts(QUEUE));
+      while (written <= 10) {
+        CompletableFuture<List<String>> dropping = drop(4);
+        while (!dropping.isDone()) {
+          Sql.run(writer, APPEND);
+          written++;
+          queue.addAll(database.texts(QUEUE));
+        }
+        assertThat(dropping.get()).hasSize(1).isSubsetOf(obstacles);
       }
 
-      assertThat(dropping.get())
-          .containsExactly(
-              "Kept partition daily_p20250101: process %d uses it and has been in a transaction for longer than a second."
-                  .formatted(pid(old)));
-      assertThat(written).isGreaterThan(10);
+      assertThat(drop(1).get()).containsExactly(namesOld);
       assertThat(queue).isEmpty();
       old.commit();
     }

@@ -68,6 +68,10 @@ class InstallIT {
     assertThat(install(shop.ctl()).exits(0).out()).doesNotContain("test event");
     assertThat(shop.rest().config(shop.name())).isEqualTo(config);
 
+    // The test event counts as undelivered until the slot has confirmed it.
+    shop.await(
+        "SELECT confirmed_flush_lsn >= '%s' FROM pg_replication_slots WHERE database = current_database()"
+            .formatted(shop.texts("SELECT pg_current_wal_flush_lsn()").get(0)));
     shop.rest().stop(shop.name());
     shop.await(
         "SELECT NOT bool_or(active) FROM pg_replication_slots WHERE database = current_database()");
@@ -80,8 +84,9 @@ class InstallIT {
         .contains("3 event(s) are undelivered");
 
     shop.rest().resume(shop.name());
+    // A task that starts also holds the slot briefly, to check its offset and to advance it.
     shop.await(
-        "SELECT bool_or(active) FROM pg_replication_slots WHERE database = current_database()");
+        "SELECT true FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid WHERE database = current_database()");
     shop.ctl().run("uninstall", "--yes").exits(0);
     assertThat(shop.records(shop.topic(), 3)).hasSize(3);
     assertThat(shop.texts(LEFTOVERS)).isEmpty();

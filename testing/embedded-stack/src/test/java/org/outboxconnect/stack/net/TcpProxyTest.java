@@ -163,9 +163,11 @@ class TcpProxyTest {
   void should_end_the_connection_when_the_target_is_down() throws IOException {
     // Not the target closed: an accept that is under way may still succeed.
     TcpProxy toNobody = keep(TcpProxy.to("127.0.0.1", FreePorts.next()));
-    Socket client = keep(new Socket(toNobody.host(), toNobody.port()));
 
-    assertThatThrownBy(() -> echo(client, "lost")).isInstanceOf(IOException.class);
+    // The reset can arrive before the socket's constructor has returned.
+    assertThatThrownBy(() -> echo(keep(new Socket(toNobody.host(), toNobody.port())), "lost"))
+        .isInstanceOf(IOException.class)
+        .isNotInstanceOf(ConnectException.class);
   }
 
   @Test
