@@ -11,6 +11,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.outboxconnect.spring.internal.HousekeepingTask;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -100,6 +102,7 @@ class ReactiveServiceIT {
     properties.put("spring.flyway.user", Servers.postgres().user());
     properties.put("spring.flyway.password", Servers.postgres().password());
     properties.put("outbox.housekeeping.interval", "1s");
+    properties.put("outbox.housekeeping.retention", "7d");
 
     try (ConfigurableApplicationContext app = Servers.start(Plain.class, properties)) {
       publish(app);
@@ -108,6 +111,50 @@ class ReactiveServiceIT {
       assertThat(jdbc.update("UPDATE outbox SET published_at = now() - interval '8 days'")).isOne();
 
       await().atMost(GENEROUS).until(() -> jdbc.queryForList("SELECT FROM outbox").isEmpty());
+    }
+  }
+
+  /** The scheduler runs this task and the outbox's cleanup on one thread, at the same interval. */
+  static class CountsHousekeeping implements HousekeepingTask {
+    final AtomicInteger runs = new AtomicInteger();
+
+    @Override
+    public String name() {
+      return "counting";
+    }
+
+    @Override
+    public void run() {
+      runs.incrementAndGet();
+    }
+  }
+
+  @Import(CountsHousekeeping.class)
+  static class Counted {}
+
+  @Test
+  void should_keep_published_events_when_only_the_starter_was_replaced(CapturedOutput log) {
+    assertThat(eventsAfterHousekeeping(shop.properties())).isOne();
+    assertThat(log).contains("set outbox.housekeeping.retention");
+  }
+
+  @Test
+  void should_delete_published_events_when_it_names_a_schema() {
+    Map<String, Object> properties = shop.properties();
+    properties.put("outbox.schema", "public");
+
+    assertThat(eventsAfterHousekeeping(properties)).isZero();
+  }
+
+  private int eventsAfterHousekeeping(Map<String, Object> properties) {
+    properties.put("outbox.housekeeping.interval", "1s");
+    try (ConfigurableApplicationContext app = Servers.start(Counted.class, properties)) {
+      publish(app);
+      assertThat(jdbc.update("UPDATE outbox SET published_at = now() - interval '8 days'")).isOne();
+      AtomicInteger runs = app.getBean(CountsHousekeeping.class).runs;
+      runs.set(0);
+      await().atMost(GENEROUS).until(() -> runs.get() >= 4);
+      return jdbc.queryForList("SELECT FROM outbox").size();
     }
   }
 

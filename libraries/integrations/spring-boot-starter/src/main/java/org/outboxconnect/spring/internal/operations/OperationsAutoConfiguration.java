@@ -89,15 +89,18 @@ public final class OperationsAutoConfiguration {
       OutboxProperties properties,
       ObjectProvider<HousekeepingTask> others,
       Migrations unusedButAppliedFirst) {
-    return housekeeping(dataSource, properties, others);
+    return housekeeping(dataSource, properties, others, properties.getMigrations().isOutbox());
   }
 
   static HousekeepingScheduler housekeeping(
-      DataSource dataSource, OutboxProperties properties, ObjectProvider<HousekeepingTask> others) {
+      DataSource dataSource,
+      OutboxProperties properties,
+      ObjectProvider<HousekeepingTask> others,
+      boolean cleansOutbox) {
     Duration interval = properties.getHousekeeping().getInterval();
     List<Job> jobs = new ArrayList<>();
     others.forEach(task -> jobs.add(new Job(interval, task)));
-    if (properties.getMigrations().isOutbox()) {
+    if (cleansOutbox) {
       OutboxHousekeeping outbox =
           OutboxHousekeeping.of(dataSource)
               .table(properties.getTable())

@@ -21,6 +21,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 
 /** Migrations and housekeeping for an application that has R2DBC, and no DataSource. */
 @AutoConfiguration(
@@ -76,10 +77,30 @@ public final class ReactiveOperationsAutoConfiguration {
       ObjectProvider<Migrations> migrations,
       ApplicationContext context) {
     migrations.ifAvailable(applied -> {}); // they also find the table
-    return PrivateDatabase.of(context)
-        .map(
-            database ->
-                OperationsAutoConfiguration.housekeeping(database.dataSource(), properties, others))
-        .orElse(null);
+    PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
+    if (database == null) {
+      return null;
+    }
+    boolean cleansOutbox = cleansOutbox(properties, context.getEnvironment());
+    return OperationsAutoConfiguration.housekeeping(
+        database.dataSource(), properties, others, cleansOutbox);
+  }
+
+  /**
+   * Up to 0.6.0, the starter deleted no event of such an application, which may keep them for a
+   * replay. So a property has to ask for the cleanup. Those releases had no outbox.schema.
+   */
+  private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
+    if (!properties.getMigrations().isOutbox()) {
+      return false;
+    }
+    if (properties.getSchema() != null
+        || environment.containsProperty("outbox.housekeeping.retention")) {
+      return true;
+    }
+    LogFactory.getLog(ReactiveOperationsAutoConfiguration.class)
+        .warn(
+            "This service does not delete published events, because it has no DataSource and sets no retention. [Hint: set outbox.housekeeping.retention, such as 7d, unless outboxctl cleanup or another job deletes them]");
+    return false;
   }
 }
