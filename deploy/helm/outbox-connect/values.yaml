@@ -125,7 +125,7 @@ cleanup:
     limits: {memory: 512Mi}
 
 # CDC only. The CronJob that runs "outboxctl spill", which moves the events of a stalled slot into a table and
-# releases its WAL. See docs/operations/slot-recovery.md.
+# releases its WAL. See docs/operations/spilling.md.
 spill:
   enabled: true
   # How much WAL the slot may retain, such as 10GB. auto is a quarter of max_slot_wal_keep_size. If that is
