@@ -15,6 +15,10 @@ updates:
         update-types: ["version-update:semver-major", "version-update:semver-minor"]
       - dependency-name: "org.springframework*:*"
         update-types: ["version-update:semver-major"]
+  - package-ecosystem: npm
+    directory: /scripts/site
+    schedule:
+      interval: monthly
   - package-ecosystem: github-actions
     directories: ["/", "/.github/actions/toolchain"]
     schedule:
