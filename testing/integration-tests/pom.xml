@@ -245,6 +245,25 @@
             </configuration>
           </execution>
           <execution>
+            <!-- The console consumer, which ReleaseIT runs beside the broker's jars. -->
+            <id>kafka-tools</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <phase>process-test-resources</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}/kafka-tools</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.apache.kafka</groupId>
+                  <artifactId>kafka-tools</artifactId>
+                  <version>${kafka.version}</version>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
             <!-- A worker's plugin in ChainFailuresIT. -->
             <id>avro-converter</id>
             <goals>

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import org.outboxconnect.stack.process.Wait;
 
 /** Receives the webhooks of the monitor or of Alertmanager, on loopback. */
-final class Receiver implements AutoCloseable {
+public final class Receiver implements AutoCloseable {
 
   static final ObjectMapper JSON = new ObjectMapper();
 
@@ -41,7 +41,7 @@ final class Receiver implements AutoCloseable {
   private final List<Alert> alerts = new CopyOnWriteArrayList<>();
   private final HttpServer server;
 
-  Receiver() throws IOException {
+  public Receiver() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
@@ -56,7 +56,7 @@ final class Receiver implements AutoCloseable {
     server.start();
   }
 
-  String url() {
+  public String url() {
     return "http://127.0.0.1:%d/".formatted(server.getAddress().getPort());
   }
 
@@ -67,6 +67,11 @@ final class Receiver implements AutoCloseable {
 
   List<Alert> alerts() {
     return List.copyOf(alerts);
+  }
+
+  /** The messages that arrived in Slack's format. */
+  public List<String> chatTexts() {
+    return alerts.stream().map(alert -> alert.text("/text")).toList();
   }
 
   Optional<Alert> first(Predicate<Alert> wanted) {
