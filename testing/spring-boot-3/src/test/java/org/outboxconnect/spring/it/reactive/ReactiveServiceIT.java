@@ -139,6 +139,14 @@ class ReactiveServiceIT {
   }
 
   @Test
+  void should_keep_published_events_when_the_retention_is_empty() {
+    Map<String, Object> properties = shop.properties();
+    properties.put("outbox.housekeeping.retention", "");
+
+    assertThat(eventsAfterHousekeeping(properties)).isOne();
+  }
+
+  @Test
   void should_delete_published_events_when_it_names_a_schema() {
     Map<String, Object> properties = shop.properties();
     properties.put("outbox.schema", "public");

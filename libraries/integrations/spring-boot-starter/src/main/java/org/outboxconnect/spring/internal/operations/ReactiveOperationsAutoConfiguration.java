@@ -22,6 +22,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
 
 /** Migrations and housekeeping for an application that has R2DBC, and no DataSource. */
 @AutoConfiguration(
@@ -95,12 +96,12 @@ public final class ReactiveOperationsAutoConfiguration {
       return false;
     }
     if (properties.getSchema() != null
-        || environment.containsProperty("outbox.housekeeping.retention")) {
+        || StringUtils.hasText(environment.getProperty("outbox.housekeeping.retention"))) {
       return true;
     }
     LogFactory.getLog(ReactiveOperationsAutoConfiguration.class)
         .warn(
-            "This service does not delete published events, because it has no DataSource and sets no retention. [Hint: set outbox.housekeeping.retention, such as 7d, unless outboxctl cleanup or another job deletes them]");
+            "This service does not mark or delete published events, or create partitions, because it has no DataSource and sets no retention. [Hint: set outbox.housekeeping.retention, such as 7d, unless outboxctl cleanup or another job does that]");
     return false;
   }
 }
