@@ -70,15 +70,10 @@ jobs:
         with:
           name: assets
           path: files
-      # The release exists already if the tag was created on GitHub's release page, or if this job is repeated.
+      # This publishes the release only after every upload, and fails rather than change a published one.
       - run: |
-          if gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1; then
-            gh release upload "$GITHUB_REF_NAME" files/* --clobber
-            gh release edit "$GITHUB_REF_NAME" --draft=false
-          else
-            gh release create "$GITHUB_REF_NAME" files/* --verify-tag --title "Outbox Connect ${GITHUB_REF_NAME#v}" \
-              --notes "See [the changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md). The archive outbox-connect-all has every file of the release, including the Maven repository and the demo."
-          fi
+          gh release create "$GITHUB_REF_NAME" files/* --verify-tag --title "Outbox Connect ${GITHUB_REF_NAME#v}" \
+            --notes "See [the changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md). The archive outbox-connect-all has every file of the release, including the Maven repository and the demo."
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
