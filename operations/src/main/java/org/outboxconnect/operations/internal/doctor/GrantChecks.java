@@ -52,8 +52,7 @@ final class GrantChecks {
       report.warn(
           "grants-unrelated",
           database.url().database(),
-          "The outbox does not belong to %s, as after a restore that could not set the owners"
-              .formatted(roles.name("owner")),
+          roles.lostOwnershipProblem(),
           "Its functions run with the privileges of another role",
           "run `outboxctl install`, which repairs the owners");
       return;

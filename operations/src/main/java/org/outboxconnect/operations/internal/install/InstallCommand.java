@@ -172,7 +172,8 @@ public final class InstallCommand extends Subcommand {
           Registration.planRestore(plan);
         }
         case DETACH ->
-            Registration.planDetach(plan, OutboxSetup.selected(plan, migrations, options), options);
+            Registration.planDetach(
+                plan, OutboxChoice.selected(plan, migrations, options), options);
       }
       if (!plan.isEmpty() && (printSql || !change.apply(plan))) {
         context
@@ -259,9 +260,9 @@ public final class InstallCommand extends Subcommand {
       return false;
     }
     if (copyAfter != null) {
-      setup.planCopies(copyAfter);
+      setup.copies().planOption(copyAfter);
     } else if (isNewForCdcSource(target)) {
-      setup.planCopiesOfNewOutbox(adoption);
+      setup.copies().planNewOutbox(adoption);
     }
     backups.planOutbox(migrations, roles, union(writers, inserters, List.of()));
     planGrants(plan, writers, "write", roles.name("writer"));

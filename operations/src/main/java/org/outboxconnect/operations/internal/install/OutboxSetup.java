@@ -3,24 +3,17 @@ package org.outboxconnect.operations.internal.install;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.cli.CommandException;
-import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
-import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
-import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
@@ -36,22 +29,6 @@ final class OutboxSetup {
   static final String ROLES = "admin/1_roles.sql";
   private static final String PUBLICATION = "admin/2_publication.sql";
   private static final String SLOT = "admin/3_slot.sql";
-  private static final String QUALIFY =
-      """
-      SELECT coalesce(
-        (SELECT format('%I.%I', nspname, relname) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
-         JOIN pg_attribute ON attrelid = pg_class.oid AND attname = 'position' AND attidentity <> ''
-         WHERE pg_class.oid = to_regclass(name)),
-        format('%I.%I', coalesce(parts[cardinality(parts) - 1], ?), parts[cardinality(parts)]))
-      FROM (VALUES (?)) AS given (name), parse_ident(name) AS parts
-      """;
-
-  private static final int COPIES_VERSION = 21;
-  private static final String COPY_AFTER =
-      """
-      SELECT coalesce(min(coalesce(extract(epoch FROM copy_after)::float8 || 's', 'never')), 'default')
-      FROM outbox_copy_times WHERE outbox_table = to_regclass(?)
-      """;
 
   final Target target;
   final Migrations migrations;
@@ -66,64 +43,12 @@ final class OutboxSetup {
     this.plan = plan;
     this.database = plan.context().database();
     this.migrations = migrations;
-    this.home = home(database, migrations);
-    String table = named(database, migrations, options);
+    this.home = OutboxChoice.home(database, migrations);
+    String table = OutboxChoice.named(database, migrations, options);
     migrations.plan(plan);
     this.outboxes = Registry.all(database, migrations.installed());
-    this.target =
-        Target.choose(database, options, select(plan.context(), outboxes, table, home), adoption);
-  }
-
-  /** The outbox that the options mean. Call it while the search path is still the user's. */
-  static Outbox selected(Plan plan, Migrations migrations, ConnectorOptions options)
-      throws SQLException {
-    PostgresDatabase database = plan.context().database();
-    String table = named(database, migrations, options);
-    plan.useSchema(migrations.schema());
-    return select(plan.context(), Registry.all(database), table, home(database, migrations));
-  }
-
-  private static String home(PostgresDatabase database, Migrations migrations) throws SQLException {
-    return requireNonNull(
-        database.text("SELECT format('%I.outbox', ?::text)", migrations.schema()));
-  }
-
-  private static @Nullable String named(
-      PostgresDatabase database, Migrations migrations, ConnectorOptions options)
-      throws SQLException {
-    return options.table == null
-        ? null
-        : database.text(QUALIFY, migrations.schema(), options.table);
-  }
-
-  private static List<Outbox> ofNamedConnector(Context context, List<Outbox> outboxes)
-      throws SQLException {
-    String name = context.connectorName().orElse(null);
-    if (name == null || !context.hasConnect()) {
-      return List.of();
-    }
-    List<Connector> named =
-        context.connect().connectors().stream().filter(each -> each.hasName(name)).toList();
-    DatabaseUrl url = context.database().url();
-    return outboxes.stream()
-        .filter(outbox -> !Connector.relaying(outbox, url, named).isEmpty())
-        .toList();
-  }
-
-  private static Outbox select(
-      Context context, List<Outbox> outboxes, @Nullable String table, String home)
-      throws SQLException {
-    List<Outbox> inUse = outboxes.stream().filter(Outbox::isInUse).toList();
-    List<Outbox> ofConnector =
-        table == null && inUse.size() > 1 ? ofNamedConnector(context, inUse) : List.of();
-    List<String> used =
-        (ofConnector.isEmpty() ? inUse : ofConnector).stream().map(Outbox::table).toList();
-    String name =
-        table != null ? table : used.isEmpty() || used.contains(home) ? home : used.get(0);
-    return outboxes.stream()
-        .filter(outbox -> outbox.table().equals(name))
-        .findFirst()
-        .orElse(Outbox.unregistered(name));
+    Outbox current = OutboxChoice.select(plan.context(), outboxes, table, home);
+    this.target = Target.choose(database, options, current, adoption);
   }
 
   /** Creates the outbox, and the roles with their privileges on every outbox. */
@@ -259,68 +184,8 @@ final class OutboxSetup {
                 .formatted(Sql.literal("{" + topics + "}"), Sql.literal(table))));
   }
 
-  /** Sets when writers store safety copies, unless that is set already. */
-  void planCopies(String option) throws SQLException {
-    if (target.relay() != Relay.CDC) {
-      throw CommandException.usage(
-          "--copy-after applies only to CDC, because polling keeps every event in the table",
-          "omit it");
-    }
-    String word = option.strip().toLowerCase(Locale.ROOT);
-    Duration after = word.matches("never|default") ? null : Times.duration("--copy-after", option);
-    if (after != null && after.toDays() > 360) {
-      throw CommandException.usage("--copy-after is longer than 360 days", "use never");
-    }
-    String value = after == null ? word : after.toSeconds() + "s";
-    String table = target.planned().table();
-    if (!outboxes.isEmpty()
-        && database.qualify("outbox_copy_times") != null
-        && value.equals(database.text(COPY_AFTER, table))) {
-      return;
-    }
-    prepare(
-        after == null
-            ? "Set the time after which the writers of %s store safety copies to %s"
-                .formatted(table, word)
-            : "Let the writers of %s store safety copies when the relay is %s behind"
-                .formatted(table, Times.format(after)),
-        setCopyAfter(value));
-  }
-
-  /**
-   * Lets a new outbox copy every event if its slot can be lost, unless other slots would retain
-   * that WAL.
-   */
-  void planCopiesOfNewOutbox(Adoption adoption) throws SQLException {
-    String table = target.planned().table();
-    // Unless it is adopted, an existing slot of the same name also serves another outbox.
-    CopyAdvice advice =
-        CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
-    if (advice == null || mayHaveCopySetting(table)) {
-      return;
-    }
-    if (advice.otherSlots().isEmpty()) {
-      prepare(
-          "Let the writers of %s store a safety copy of every transient event (--copy-after 0s), because %s, so PostgreSQL can invalidate the slot. Copying begins with the connector's first heartbeat. This doubles an event's WAL; with --copy-after default, writers store copies only during an outage"
-              .formatted(table, advice.limits()),
-          setCopyAfter("0s"));
-    } else {
-      plan.context().output().warning(advice.recommendation(table)); // also with --print-sql
-    }
-  }
-
-  /** The role that only prints the script may be unable to read the setting. */
-  private boolean mayHaveCopySetting(String table) throws SQLException {
-    return migrations.installed() >= COPIES_VERSION
-        && outboxes.contains(target.current())
-        && !(database.holds("SELECT has_table_privilege('outbox_copy_times', 'SELECT')")
-            && "default".equals(database.text(COPY_AFTER, table)));
-  }
-
-  private List<String> setCopyAfter(String value) {
-    return List.of(
-        "SELECT outbox_set_copy_after(%s::text, %s::regclass);"
-            .formatted(Sql.literal(value), Sql.literal(target.planned().table())));
+  CopySetup copies() {
+    return new CopySetup(plan.context(), target, migrations, outboxes, this::prepare);
   }
 
   private void prepare(String description, List<String> statements) {

@@ -48,9 +48,7 @@ public final class Registration {
     Roles roles = Roles.find(database).orElse(null);
     if (roles != null && roles.haveLostOwnership(database)) {
       throw CommandException.refused(
-          "The outbox does not belong to %s, as after a restore that could not set the owners"
-              .formatted(roles.name("owner")),
-          "first run `outboxctl install`, which repairs the owners");
+          roles.lostOwnershipProblem(), "first run `outboxctl install`, which repairs the owners");
     }
   }
 

@@ -139,6 +139,12 @@ public record Roles(String suffix) {
         name("owner"));
   }
 
+  /** The problem to report if {@link #haveLostOwnership}. */
+  public String lostOwnershipProblem() {
+    return "The outbox does not belong to %s, as after a restore that could not set the owners"
+        .formatted(name("owner"));
+  }
+
   /** Refuses if a role exists and the current one may not grant it. */
   public void requireAdmin(PostgresDatabase database, String purpose) throws SQLException {
     if (database.holds(

@@ -1,0 +1,112 @@
+package org.outboxconnect.operations.internal.install;
+
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiConsumer;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.render.Relay;
+import org.outboxconnect.operations.internal.server.Outbox;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Sql;
+
+/** Plans the step of {@code install} that sets when an outbox's writers store safety copies. */
+final class CopySetup {
+
+  private static final int COPIES_VERSION = 21;
+  private static final String COPY_AFTER =
+      """
+      SELECT coalesce(min(coalesce(extract(epoch FROM copy_after)::float8 || 's', 'never')), 'default')
+      FROM outbox_copy_times WHERE outbox_table = to_regclass(?)
+      """;
+
+  private final Context context;
+  private final PostgresDatabase database;
+  private final Target target;
+  private final Migrations migrations;
+  private final List<Outbox> outboxes;
+
+  /** Adds a step to the plan, with its description and its statements. */
+  private final BiConsumer<String, List<String>> prepare;
+
+  CopySetup(
+      Context context,
+      Target target,
+      Migrations migrations,
+      List<Outbox> outboxes,
+      BiConsumer<String, List<String>> prepare) {
+    this.context = context;
+    this.database = context.database();
+    this.target = target;
+    this.migrations = migrations;
+    this.outboxes = outboxes;
+    this.prepare = prepare;
+  }
+
+  /** Sets when writers store safety copies, unless that is set already. */
+  void planOption(String option) throws SQLException {
+    if (target.relay() != Relay.CDC) {
+      throw CommandException.usage(
+          "--copy-after applies only to CDC, because polling keeps every event in the table",
+          "omit it");
+    }
+    String word = option.strip().toLowerCase(Locale.ROOT);
+    Duration after = word.matches("never|default") ? null : Times.duration("--copy-after", option);
+    if (after != null && after.toDays() > 360) {
+      throw CommandException.usage("--copy-after is longer than 360 days", "use never");
+    }
+    String value = after == null ? word : after.toSeconds() + "s";
+    String table = target.planned().table();
+    if (!outboxes.isEmpty()
+        && database.qualify("outbox_copy_times") != null
+        && value.equals(database.text(COPY_AFTER, table))) {
+      return;
+    }
+    prepare.accept(
+        after == null
+            ? "Set the time after which the writers of %s store safety copies to %s"
+                .formatted(table, word)
+            : "Let the writers of %s store safety copies when the relay is %s behind"
+                .formatted(table, Times.format(after)),
+        setCopyAfter(value));
+  }
+
+  /**
+   * Lets a new outbox copy every event if its slot can be lost, unless other slots would retain
+   * that WAL.
+   */
+  void planNewOutbox(Adoption adoption) throws SQLException {
+    String table = target.planned().table();
+    // Unless it is adopted, an existing slot of the same name also serves another outbox.
+    CopyAdvice advice =
+        CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
+    if (advice == null || mayHaveCopySetting(table)) {
+      return;
+    }
+    if (advice.otherSlots().isEmpty()) {
+      prepare.accept(
+          "Let the writers of %s store a safety copy of every transient event (--copy-after 0s), because %s, so PostgreSQL can invalidate the slot. Copying begins with the connector's first heartbeat. This doubles an event's WAL; with --copy-after default, writers store copies only during an outage"
+              .formatted(table, advice.limits()),
+          setCopyAfter("0s"));
+    } else {
+      context.output().warning(advice.recommendation(table)); // also with --print-sql
+    }
+  }
+
+  /** The role that only prints the script may be unable to read the setting. */
+  private boolean mayHaveCopySetting(String table) throws SQLException {
+    return migrations.installed() >= COPIES_VERSION
+        && outboxes.contains(target.current())
+        && !(database.holds("SELECT has_table_privilege('outbox_copy_times', 'SELECT')")
+            && "default".equals(database.text(COPY_AFTER, table)));
+  }
+
+  private List<String> setCopyAfter(String value) {
+    return List.of(
+        "SELECT outbox_set_copy_after(%s::text, %s::regclass);"
+            .formatted(Sql.literal(value), Sql.literal(target.planned().table())));
+  }
+}
