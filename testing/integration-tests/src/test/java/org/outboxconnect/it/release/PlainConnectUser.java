@@ -148,7 +148,9 @@ final class PlainConnectUser implements AutoCloseable {
             () ->
                 chat.chatTexts().stream()
                     .anyMatch(text -> text.startsWith(state) && text.contains(ALERT)));
-    assertThat(hasArrived).as("%s in %s%n%s", state, chat.chatTexts(), monitor.logTail(40)).isTrue();
+    assertThat(hasArrived)
+        .as("%s in %s%n%s", state, chat.chatTexts(), monitor.logTail(40))
+        .isTrue();
   }
 
   List<String> remainingCommands() {
