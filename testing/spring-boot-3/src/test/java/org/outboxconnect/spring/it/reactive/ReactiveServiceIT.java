@@ -146,10 +146,19 @@ class ReactiveServiceIT {
     assertThat(eventsAfterHousekeeping(properties)).isOne();
   }
 
+  /** A service of 0.6.0 can have a variable OUTBOX_SCHEMA of its own, which Boot now binds. */
   @Test
-  void should_delete_published_events_when_it_names_a_schema() {
+  void should_keep_published_events_when_it_only_names_a_schema() {
     Map<String, Object> properties = shop.properties();
     properties.put("outbox.schema", "public");
+
+    assertThat(eventsAfterHousekeeping(properties)).isOne();
+  }
+
+  @Test
+  void should_delete_published_events_when_it_sets_a_retention() {
+    Map<String, Object> properties = shop.properties();
+    properties.put("outbox.housekeeping.retention", "7d");
 
     assertThat(eventsAfterHousekeeping(properties)).isZero();
   }

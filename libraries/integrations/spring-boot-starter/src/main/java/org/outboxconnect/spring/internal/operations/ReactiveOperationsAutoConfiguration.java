@@ -89,14 +89,13 @@ public final class ReactiveOperationsAutoConfiguration {
 
   /**
    * Up to 0.6.0, the starter deleted no event of such an application, which may keep them for a
-   * replay. So a property has to ask for the cleanup. Those releases had no outbox.schema.
+   * replay. So the application has to ask for the cleanup, by setting a retention.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {
       return false;
     }
-    if (properties.getSchema() != null
-        || StringUtils.hasText(environment.getProperty("outbox.housekeeping.retention"))) {
+    if (StringUtils.hasText(environment.getProperty("outbox.housekeeping.retention"))) {
       return true;
     }
     LogFactory.getLog(ReactiveOperationsAutoConfiguration.class)
