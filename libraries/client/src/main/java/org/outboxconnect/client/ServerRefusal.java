@@ -238,7 +238,10 @@ final class ServerRefusal {
   private String hint() {
     String hint =
         switch (state) {
-          case "42501" -> call.grant();
+          case "42501" ->
+              is("42501", "row-level security")
+                  ? "change the table's row-level security policy, which refuses this row"
+                  : call.grant();
           case "26000", "42P05" ->
               "behind PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL";
           case "53200" ->

@@ -1,13 +1,13 @@
 package org.outboxconnect.client;
 
-import static java.util.Objects.requireNonNull;
-
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.outboxconnect.client.OutboxWriter.Command;
@@ -54,7 +54,10 @@ final class WriteStatements {
   private final String function;
   private final boolean locksAggregates;
   private final BiPredicate<String, String> isHeld;
-  private final AtomicReference<SingleEvents> singleEvents;
+
+  /** By login role, because one writer can serve roles with different privileges. */
+  private final Map<String, SingleEvents> singleEvents;
+
   private final String arrayForm;
   private final String rowForm;
 
@@ -62,7 +65,7 @@ final class WriteStatements {
     this.function = function;
     this.locksAggregates = locksAggregates;
     this.isHeld = (type, id) -> false;
-    this.singleEvents = new AtomicReference<>(SingleEvents.UNDECIDED);
+    this.singleEvents = new ConcurrentHashMap<>();
     this.arrayForm = ARRAY_FORM.formatted(function);
     this.rowForm = ROW_FORM.formatted(function);
   }
@@ -110,7 +113,7 @@ final class WriteStatements {
         execute(connection, LOCK, toLock(columns.aggregates()));
       }
       List<String[]> arguments = columns.arguments();
-      switch (fitsRowForm(columns) ? requireNonNull(singleEvents.get()) : SingleEvents.ARRAY_FORM) {
+      switch (fitsRowForm(columns) ? singleEventsOf(connection) : SingleEvents.ARRAY_FORM) {
         case UNDECIDED -> writeAndDecide(connection, arguments);
         case ROW_FORM -> writeRow(connection, arguments);
         case ARRAY_FORM -> execute(connection, arrayForm, arguments);
@@ -127,6 +130,16 @@ final class WriteStatements {
         && (columns.topics().get(0) == null || columns.firstBinary() != OutboxException.NO_EVENT);
   }
 
+  private SingleEvents singleEventsOf(Connection connection) throws SQLException {
+    return singleEvents.getOrDefault(login(connection), SingleEvents.UNDECIDED);
+  }
+
+  /** The driver knows this without asking the server. A mock can have no metadata. */
+  private static String login(Connection connection) throws SQLException {
+    DatabaseMetaData database = connection.getMetaData();
+    return database == null ? "" : String.valueOf(database.getUserName());
+  }
+
   private void writeAndDecide(Connection connection, List<String[]> arguments) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(arrayForm + MAY_CALL_ROW_FORM)) {
       bind(connection, statement, arguments);
@@ -134,7 +147,8 @@ final class WriteStatements {
       statement.execute();
       try (ResultSet answer = statement.getResultSet()) {
         boolean mayCall = answer != null && answer.next() && answer.getBoolean(2);
-        singleEvents.set(mayCall ? SingleEvents.ROW_FORM : SingleEvents.ARRAY_FORM);
+        singleEvents.put(
+            login(connection), mayCall ? SingleEvents.ROW_FORM : SingleEvents.ARRAY_FORM);
       }
     }
   }
@@ -148,8 +162,8 @@ final class WriteStatements {
       statement.setString(arguments.size(), arguments.get(0)[0]);
       statement.execute();
     } catch (SQLException failure) {
-      if ("42501".equals(failure.getSQLState())) { // the writer may serve several roles
-        singleEvents.set(SingleEvents.ARRAY_FORM);
+      if ("42501".equals(failure.getSQLState())) { // as after SET ROLE or a REVOKE
+        singleEvents.put(login(connection), SingleEvents.ARRAY_FORM);
       }
       throw failure;
     }

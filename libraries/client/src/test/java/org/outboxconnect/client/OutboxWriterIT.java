@@ -8,6 +8,7 @@ import static org.outboxconnect.client.TestEvents.anEvent;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -272,17 +273,22 @@ class OutboxWriterIT {
 
     try (Connection narrow = database.dataSource().getConnection("narrow", "narrow");
         Connection owner = database.connect()) {
-      assertThat(secondStatement(newWriter(), narrow)).contains("::text[]");
       OutboxWriter shared = newWriter();
       assertThat(secondStatement(shared, owner)).doesNotContain("::text[]");
-
-      assertThatThrownBy(() -> shared.append(narrow, anEvent().build()))
-          .hasMessageContaining("outbox_write");
-      narrow.rollback();
       assertThat(secondStatement(shared, narrow)).contains("::text[]");
+      assertThat(secondStatement(shared, owner)).doesNotContain("::text[]");
+
+      try (Statement statement = owner.createStatement()) {
+        statement.execute("SET ROLE narrow");
+      }
+      owner.commit();
+      assertThatThrownBy(() -> shared.append(owner, anEvent().build()))
+          .hasMessageContaining("outbox_write");
+      owner.rollback();
+      assertThat(secondStatement(shared, owner)).contains("::text[]");
     }
 
-    assertThat(decoded()).hasSize(6);
+    assertThat(decoded()).hasSize(8);
   }
 
   private static OutboxWriter newWriter() {

@@ -200,6 +200,23 @@ class ServerRefusalIT {
   }
 
   @Test
+  void should_not_advise_a_grant_when_a_policy_refuses() throws SQLException {
+    // The tests' owner is a superuser, to whom no policy applies.
+    trigger(
+        "RAISE insufficient_privilege USING MESSAGE = 'new row violates row-level security policy'");
+
+    SQLException refusal =
+        refusal(
+            SQLException.class,
+            OutboxWriter.builder().table("strict").build(),
+            List.of(anEvent().build()));
+
+    assertThat((Throwable) refusal)
+        .hasMessageContaining("change the table's row-level security policy")
+        .hasMessageNotContaining("outbox_role");
+  }
+
+  @Test
   void should_keep_the_state_but_no_detail_when_a_trigger_refuses() throws SQLException {
     trigger(
         "RAISE EXCEPTION USING MESSAGE = 'not today', DETAIL = '"
