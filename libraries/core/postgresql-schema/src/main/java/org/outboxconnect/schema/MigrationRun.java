@@ -2,10 +2,14 @@ package org.outboxconnect.schema;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
@@ -19,6 +23,9 @@ final class MigrationRun {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final String LOCK_NOT_AVAILABLE = "55P03";
+  private static final String RAISED_WARNING = "01000";
+  private static final String REGENERATE =
+      " [Hint: correct that, and run SELECT %s.outbox_regenerate() as the outbox's owner; until then, writes lack the corrections of this upgrade]";
   private static final String LOCKED =
       "for a minute, other transactions have held a lock that it needs. [Hint: look for pg_dump, VACUUM or an open transaction in pg_stat_activity, and migrate again when it has ended]";
 
@@ -26,17 +33,20 @@ final class MigrationRun {
   private final SchemaScripts part;
   private final @Nullable String schema;
   private final IntFunction<String> followUp;
+  private final Consumer<String> warnings;
 
   /** The connection must have auto-commit off. */
   MigrationRun(
       Connection connection,
       SchemaScripts part,
       @Nullable String schema,
-      IntFunction<String> followUp) {
+      IntFunction<String> followUp,
+      Consumer<String> warnings) {
     this.connection = connection;
     this.part = part;
     this.schema = schema;
     this.followUp = followUp;
+    this.warnings = warnings;
   }
 
   Result run() throws SQLException {
@@ -74,13 +84,15 @@ final class MigrationRun {
       // Under the advisory lock, so that writers get this pause however many instances retry.
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
+    Set<String> raised = Set.of();
     if (!missing.isEmpty()) {
       if (reached == 0) {
         requireFreeNames(installed);
       }
-      apply(missing.get(0));
+      raised = apply(missing.get(0));
     }
     connection.commit();
+    raised.forEach(warnings);
     return new Result(installed, missing.isEmpty() ? installed : missing.get(0).to());
   }
 
@@ -111,14 +123,28 @@ final class MigrationRun {
     }
   }
 
-  private void apply(MigrationTransaction transaction) throws SQLException {
+  /** Returns the warnings with which a migration says that it has left something undone. */
+  private Set<String> apply(MigrationTransaction transaction) throws SQLException {
+    Set<String> raised = new LinkedHashSet<>();
     try {
       for (String sql : transaction.statements(followUp)) {
-        execute(sql);
+        for (SQLWarning next = execute(sql); next != null; next = next.getNextWarning()) {
+          if (RAISED_WARNING.equals(next.getSQLState())) {
+            raised.add(withHint(String.valueOf(next.getMessage())));
+          }
+        }
       }
     } catch (SQLException e) {
       throw explain(e, transaction.failure() + ": ");
     }
+    return raised;
+  }
+
+  /** The released migrations give this hint without the function's schema. */
+  private String withHint(String warning) throws SQLException {
+    return warning.contains("were not regenerated")
+        ? warning + REGENERATE.formatted(quote(searchPath().get(0)))
+        : warning;
   }
 
   private static SQLException explain(SQLException cause, String failed) {
@@ -140,10 +166,11 @@ final class MigrationRun {
         row -> row.getString(1));
   }
 
-  private void execute(String sql) throws SQLException {
+  private @Nullable SQLWarning execute(String sql) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false); // braces in the scripts are JSON
       statement.execute(sql);
+      return statement.getWarnings();
     }
   }
 

@@ -1,10 +1,12 @@
 package org.outboxconnect.schema;
 
+import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,9 @@ public final class SchemaMigrator {
    * transaction, such as {@code pg_dump}, holds a lock that a migration needs, the migration is
    * retried for a minute. Each attempt waits 200 ms for a lock that blocks writers.
    *
+   * <p>If a migration warns, for example that it could not regenerate the write functions, the
+   * warning is logged through {@link System.Logger}.
+   *
    * <p>On a database other than PostgreSQL, it calls {@link SqlMigrator} instead.
    *
    * @param scripts {@link SchemaScripts#OUTBOX} or {@link SchemaScripts#INBOX}
@@ -52,7 +57,7 @@ public final class SchemaMigrator {
     requireMigrations(scripts);
     try (Connection connection = dataSource.getConnection()) {
       if (!SqlMigrator.supports(connection)) {
-        return migrate(connection, scripts, schema, version -> "");
+        return migrate(connection, scripts, schema, version -> "", SchemaMigrator::log);
       }
     }
     int from =
@@ -76,22 +81,42 @@ public final class SchemaMigrator {
       @Nullable String schema,
       IntFunction<String> followUp)
       throws SQLException {
+    return migrate(dataSource, scripts, schema, followUp, SchemaMigrator::log);
+  }
+
+  /**
+   * Like {@link #migrate(DataSource, SchemaScripts, String, IntFunction)}, but it does not log.
+   *
+   * @param warnings receives each warning of a migration, after that migration has committed
+   */
+  public static Result migrate(
+      DataSource dataSource,
+      SchemaScripts scripts,
+      @Nullable String schema,
+      IntFunction<String> followUp,
+      Consumer<String> warnings)
+      throws SQLException {
     requireMigrations(scripts);
     try (Connection connection = dataSource.getConnection()) {
-      return migrate(connection, scripts, schema, followUp);
+      return migrate(connection, scripts, schema, followUp, warnings);
     }
+  }
+
+  private static void log(String warning) {
+    System.getLogger(SchemaMigrator.class.getName()).log(Level.WARNING, warning);
   }
 
   private static Result migrate(
       Connection connection,
       SchemaScripts scripts,
       @Nullable String schema,
-      IntFunction<String> followUp)
+      IntFunction<String> followUp,
+      Consumer<String> warnings)
       throws SQLException {
     boolean autoCommit = connection.getAutoCommit();
     connection.setAutoCommit(false);
     try {
-      return new MigrationRun(connection, scripts, schema, followUp).run();
+      return new MigrationRun(connection, scripts, schema, followUp, warnings).run();
     } finally {
       if (!connection.isClosed()) {
         connection.rollback();

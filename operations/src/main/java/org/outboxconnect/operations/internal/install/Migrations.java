@@ -297,7 +297,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   private void migrate(Context context, IntFunction<String> followUp) throws SQLException {
     PostgresDatabase database = context.database();
     try {
-      SchemaMigrator.migrate(database.dataSource(), part, schema, followUp);
+      SchemaMigrator.migrate(
+          database.dataSource(), part, schema, followUp, context.output()::warning);
     } catch (SQLException | RuntimeException failure) {
       try {
         int reached = SchemaMigrator.versions(database.connection(), part).getOrDefault(schema, 0);

@@ -199,6 +199,20 @@ class NamesakesIT {
         .containsExactly(role);
   }
 
+  @Test
+  void should_say_when_a_namesake_keeps_an_upgrade_from_regenerating() throws SQLException {
+    migrate(27, 0);
+    shop.run(Kind.FUNCTION.create.replace("%I", "outbox_write"));
+
+    String warnings = ctl("install", "--schema=public", "--relay=cdc").exits(0).err();
+
+    assertThat(warnings).contains("were not regenerated", "outbox_write(point)");
+    shop.run(Kind.FUNCTION.drop.formatted("outbox_write"));
+    String hint = matches("SELECT \\S+outbox_regenerate\\(\\)", warnings).iterator().next();
+    assertThat(hint).contains("public");
+    assertThat(shop.texts(hint)).containsExactly("1");
+  }
+
   private void migrate(int outbox, int inbox) throws SQLException {
     InstallDatabaseIT.apply(shop, SchemaScripts.OUTBOX.scripts().subList(0, outbox));
     InstallDatabaseIT.apply(shop, SchemaScripts.INBOX.scripts().subList(0, inbox));
