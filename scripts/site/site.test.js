@@ -76,6 +76,15 @@ test('every page draws its diagrams, fits a narrow screen, and links to what exi
   assert.ok(internal.length > 0 && diagrams > 0);
 });
 
+test('the sidebar shows whole titles on a wide screen', async () => {
+  await page.setViewportSize(WIDE);
+  await open(addressOf('docs/concepts.html'));
+
+  const sidebar = await page.locator('.VPSidebar').boundingBox();
+  const titles = await page.locator('#VPSidebarNav .group').first().boundingBox();
+  assert.ok(titles.x + titles.width <= sidebar.x + sidebar.width);
+});
+
 for (const [words, expected] of [
   ['slot lost', 'docs/operations/slot-recovery.html'],
   ['traceparent', 'docs/guides/writing-events.html'],
