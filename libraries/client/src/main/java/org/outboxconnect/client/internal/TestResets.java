@@ -4,7 +4,7 @@ package org.outboxconnect.client.internal;
 public final class TestResets {
 
   private static final String OWN_SCHEMA =
-      "install into a separate schema, with the starter's outbox.schema=outbox_connect or outboxctl install --schema outbox_connect";
+      "install into a separate schema, with the starter's outbox.migrations.schema=outbox_connect or outboxctl install --schema outbox_connect";
 
   /** For a missing table or function. */
   public static final String AFTER_DROP =

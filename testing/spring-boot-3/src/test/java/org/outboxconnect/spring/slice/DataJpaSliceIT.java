@@ -30,7 +30,7 @@ import org.springframework.test.context.transaction.TestTransaction;
       "spring.test.database.replace=none",
       "spring.flyway.enabled=false",
       "spring.liquibase.enabled=false",
-      "outbox.schema=outbox_connect"
+      "outbox.migrations.schema=outbox_connect"
     })
 @AutoConfigureOutboxTester
 @DirtiesContext

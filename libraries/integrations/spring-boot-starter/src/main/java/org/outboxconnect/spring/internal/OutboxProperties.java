@@ -26,13 +26,6 @@ public class OutboxProperties {
 
   private boolean hasOwnTable;
 
-  /**
-   * The PostgreSQL schema for an outbox and an inbox that are not installed yet. outbox_connect is
-   * recommended, and the default is the search path. An existing installation stays where it is.
-   * The other stores ignore it.
-   */
-  private @Nullable String schema;
-
   /** How the relay names topics. It must match the connector. */
   private String topicPattern = "${aggregate_type}.events";
 
@@ -83,14 +76,6 @@ public class OutboxProperties {
   public void setTable(String table) {
     this.table = table;
     hasOwnTable = true;
-  }
-
-  public @Nullable String getSchema() {
-    return schema;
-  }
-
-  public void setSchema(@Nullable String schema) {
-    this.schema = schema == null || schema.isBlank() ? null : schema;
   }
 
   /** Whether the table is not the default. */
@@ -159,6 +144,13 @@ public class OutboxProperties {
     /** Whether the migrations include the inbox. */
     private boolean inbox = true;
 
+    /**
+     * The PostgreSQL schema for an outbox and an inbox that are not installed yet. outbox_connect
+     * is recommended, and the default is the search path. An existing installation stays where it
+     * is. The other stores ignore it.
+     */
+    private @Nullable String schema;
+
     public boolean isEnabled() {
       return enabled;
     }
@@ -182,13 +174,22 @@ public class OutboxProperties {
     public void setInbox(boolean inbox) {
       this.inbox = inbox;
     }
+
+    public @Nullable String getSchema() {
+      return schema;
+    }
+
+    public void setSchema(@Nullable String schema) {
+      this.schema = schema == null || schema.isBlank() ? null : schema;
+    }
   }
 
   /** The inbox tables. */
   public static class Inbox {
     /**
      * The schema of the inbox tables. By default they are found on the search path, or else in
-     * schema outbox_connect. Unlike outbox.schema, it also applies if another inbox exists.
+     * schema outbox_connect. Unlike outbox.migrations.schema, it also applies if another inbox
+     * exists.
      */
     private @Nullable String schema;
 

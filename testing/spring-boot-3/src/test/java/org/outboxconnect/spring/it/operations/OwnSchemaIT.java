@@ -32,7 +32,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The property outbox.schema, and the ways in which tests reset a database. */
+/** The property outbox.migrations.schema, and the ways in which tests reset a database. */
 @Tag("extended")
 @SoakOnBoot3
 @ExtendWith(OutputCaptureExtension.class)
@@ -73,7 +73,7 @@ class OwnSchemaIT {
     properties.put("spring.flyway.locations", "filesystem:" + scripts);
     properties.put("spring.flyway.clean-disabled", false);
     properties.put("logging.level.org.springframework.boot.SpringApplication", "off");
-    properties.put("outbox.schema", "outbox_connect");
+    properties.put("outbox.migrations.schema", "outbox_connect");
   }
 
   @Test
@@ -88,13 +88,15 @@ class OwnSchemaIT {
 
   @Test
   void should_name_the_truncation_when_the_inbox_is_in_public(CapturedOutput log) {
-    properties.remove("outbox.schema");
+    properties.remove("outbox.migrations.schema");
     try (ConfigurableApplicationContext app = listenAndTruncate()) {
       publish(app, "Second");
 
       await().atMost(GENEROUS).until(() -> shipments().contains("First"));
       assertThat(log)
-          .contains("truncated all tables, exclude inbox, inbox_*", "outbox.schema=outbox_connect");
+          .contains(
+              "truncated all tables, exclude inbox, inbox_*",
+              "outbox.migrations.schema=outbox_connect");
     }
   }
 
@@ -124,10 +126,10 @@ class OwnSchemaIT {
 
   @Test
   void should_name_the_property_when_flyway_has_cleaned_an_outbox_in_public() {
-    properties.remove("outbox.schema");
+    properties.remove("outbox.migrations.schema");
     try (ConfigurableApplicationContext app = startAndClean()) {
       assertThatThrownBy(() -> publish(app, "Placed"))
-          .hasMessageContaining("outbox.schema=outbox_connect");
+          .hasMessageContaining("outbox.migrations.schema=outbox_connect");
     }
   }
 
@@ -144,7 +146,7 @@ class OwnSchemaIT {
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "public");
 
     Servers.start(Plain.class, properties).close();
-    properties.put("outbox.schema", "another");
+    properties.put("outbox.migrations.schema", "another");
     Servers.start(Plain.class, properties).close();
 
     try (Connection connection = database.dataSource().getConnection()) {
@@ -157,7 +159,7 @@ class OwnSchemaIT {
 
   @Test
   void should_keep_its_schema_when_a_neighbour_installs_in_outbox_connect() throws Exception {
-    properties.put("outbox.schema", "billing");
+    properties.put("outbox.migrations.schema", "billing");
     Servers.start(Plain.class, properties).close();
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.OUTBOX, "outbox_connect");
 
@@ -166,6 +168,24 @@ class OwnSchemaIT {
     }
 
     assertThat(jdbc.queryForList("SELECT FROM billing.outbox")).hasSize(1);
+  }
+
+  /** A service can have a setting of its own with this name, also as the variable OUTBOX_SCHEMA. */
+  @Test
+  void should_keep_the_inbox_on_the_search_path_when_the_service_has_its_own_outbox_schema()
+      throws Exception {
+    properties.remove("outbox.migrations.schema");
+    properties.put("outbox.schema", "billing");
+    properties.put("outbox.table", "${outbox.schema}.outbox");
+
+    Servers.start(Plain.class, properties).close();
+
+    try (Connection connection = database.dataSource().getConnection()) {
+      assertThat(SchemaMigrator.versions(connection, SchemaScripts.OUTBOX))
+          .containsOnlyKeys("billing");
+      assertThat(SchemaMigrator.versions(connection, SchemaScripts.INBOX))
+          .containsOnlyKeys("public");
+    }
   }
 
   @Test

@@ -152,7 +152,7 @@ class KafkaTemplateIT {
     properties.put("outbox.relay.enabled", true);
     properties.put("outbox.housekeeping.enabled", false);
     properties.put("outbox.kafka.topics", "%1$s,%1$s-.*".formatted(topic));
-    properties.put("outbox.schema", "outbox_connect");
+    properties.put("outbox.migrations.schema", "outbox_connect");
     properties.put("test.topic", topic);
     return properties;
   }

@@ -35,7 +35,7 @@ public record ReactiveDatabase(Servers.Database database, JdbcTemplate jdbc) {
     String topic = database.name() + ".order";
     Servers.broker().createTopic(topic, 1);
     Map<String, Object> properties = properties();
-    properties.put("outbox.schema", "outbox_connect");
+    properties.put("outbox.migrations.schema", "outbox_connect");
     properties.put("outbox.relay.enabled", true);
     properties.put("outbox.topic-pattern", database.name() + ".${aggregate_type}");
     properties.put("orders.topic", topic);

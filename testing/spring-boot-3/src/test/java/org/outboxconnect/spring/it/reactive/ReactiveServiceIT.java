@@ -146,11 +146,10 @@ class ReactiveServiceIT {
     assertThat(eventsAfterHousekeeping(properties)).isOne();
   }
 
-  /** A service of 0.6.0 can have a variable OUTBOX_SCHEMA of its own, which Boot now binds. */
   @Test
   void should_keep_published_events_when_it_only_names_a_schema() {
     Map<String, Object> properties = shop.properties();
-    properties.put("outbox.schema", "public");
+    properties.put("outbox.migrations.schema", "public");
 
     assertThat(eventsAfterHousekeeping(properties)).isOne();
   }
@@ -197,6 +196,18 @@ class ReactiveServiceIT {
       assertThat(log).contains("outboxctl install --url ADMIN_URL");
       assertThatThrownBy(() -> publish(app)).hasMessageContaining("the database has no outbox");
     }
+  }
+
+  @Test
+  void should_start_without_its_database_when_the_service_has_its_own_outbox_schema(
+      CapturedOutput log) {
+    Map<String, Object> properties = shop.properties();
+    properties.merge("spring.r2dbc.url", "_missing", (url, more) -> url + "" + more);
+    properties.put("outbox.schema", "billing");
+
+    Servers.start(Plain.class, properties).close();
+
+    assertThat(log).contains("Cannot look for the outbox and inbox");
   }
 
   @Test

@@ -91,7 +91,7 @@ class SpringAgentIT {
         .forEach(suffix -> Servers.broker().createTopic(database.name() + suffix, 1));
     Map<String, Object> properties = database.properties();
     properties.put("test.name", database.name());
-    properties.put("outbox.schema", "outbox_connect");
+    properties.put("outbox.migrations.schema", "outbox_connect");
     properties.put("outbox.relay.enabled", true);
     properties.put("outbox.kafka.topics", database.name() + "-listed");
     properties.put("outbox.housekeeping.interval", "1s");

@@ -8,6 +8,7 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.OutboxProperties;
@@ -32,11 +33,13 @@ final class Installation {
 
   private final JdbcTemplate jdbc;
   private final OutboxProperties properties;
+  private final @Nullable String preferredSchema;
   private boolean isReadable = true;
 
   Installation(DataSource dataSource, OutboxProperties properties) {
     this.jdbc = new JdbcTemplate(dataSource);
     this.properties = properties;
+    this.preferredSchema = properties.getMigrations().getSchema();
   }
 
   /** False also if the database does not answer. */
@@ -55,7 +58,7 @@ final class Installation {
 
   private void noteUnreadable(DataAccessException cause) {
     isReadable = false; // without migrations, an application may start before its database
-    if (properties.getSchema() != null && properties.getMigrations().isEnabled()) {
+    if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
           "Cannot look for an existing outbox and inbox, so the migrations could create second ones. [Hint: start the database first]",
           cause);
@@ -63,7 +66,7 @@ final class Installation {
     LOG.warn(
         "Cannot look for the outbox and inbox, so %s decides: %s"
             .formatted(
-                properties.getSchema() == null ? "the search path" : "outbox.schema",
+                preferredSchema == null ? "the search path" : "outbox.migrations.schema",
                 cause.getClass().getName()));
   }
 
@@ -71,7 +74,7 @@ final class Installation {
   void locate() {
     boolean namesOutbox =
         properties.namesTable()
-            && (properties.getSchema() == null || !properties.getTable().equals("outbox"));
+            && (preferredSchema == null || !properties.getTable().equals("outbox"));
     if (!namesOutbox) {
       choose(SchemaScripts.OUTBOX).ifPresent(schema -> properties.setTable(tableIn(schema)));
     }
@@ -83,19 +86,19 @@ final class Installation {
   private Optional<String> choose(SchemaScripts part) {
     try {
       if (isReadable) {
-        return Placement.read(jdbc, part).choose(properties.getSchema());
+        return Placement.read(jdbc, part).choose(preferredSchema);
       }
     } catch (DataAccessException e) {
       noteUnreadable(e);
     }
-    return Optional.ofNullable(properties.getSchema());
+    return Optional.ofNullable(preferredSchema);
   }
 
   /** The inbox accepts no other names, and these need no quotes in a table's name. */
   private static String tableIn(String schema) {
     if (!schema.matches("[\\w-]{1,63}")) {
       throw new IllegalStateException(
-          "outbox.schema is [%s], but it must have 1 to 63 ASCII letters, digits, _ or -. [Hint: give the name without quotes, for example outbox_connect]"
+          "outbox.migrations.schema is [%s], but it must have 1 to 63 ASCII letters, digits, _ or -. [Hint: give the name without quotes, for example outbox_connect]"
               .formatted(schema));
     }
     return schema + ".outbox";

@@ -49,7 +49,9 @@ public final class Migrations implements InitializingBean {
   private volatile boolean isOtherDatabase;
   private volatile boolean hasChangedOutbox;
 
-  /** Whether outbox.schema may have chosen the inbox's schema, for the primary database. */
+  /**
+   * Whether outbox.migrations.schema may have chosen the inbox's schema, for the primary database.
+   */
   private volatile boolean isInboxPlaced;
 
   public Migrations(
@@ -88,7 +90,8 @@ public final class Migrations implements InitializingBean {
       migrateOtherDatabase();
       return;
     }
-    isInboxPlaced = properties.getSchema() != null && properties.getInbox().getSchema() == null;
+    isInboxPlaced =
+        properties.getMigrations().getSchema() != null && properties.getInbox().getSchema() == null;
     installation.locate();
     if (properties.getMigrations().isEnabled() && (failsStart || installation.isReadable())) {
       migrateAll();
@@ -284,7 +287,7 @@ public final class Migrations implements InitializingBean {
       }
       String hint =
           isNameTaken(e)
-              ? "for a new installation, choose another schema, as with outbox.schema=outbox_connect"
+              ? "for a new installation, choose another schema, as with outbox.migrations.schema=outbox_connect"
               : "the role must be able to create tables and functions, and the database must be PostgreSQL 14 or later, or one in docs/guides/other-sql-databases.md";
       throw new IllegalStateException(
           "Cannot migrate the %s. %s [Hint: %s; or set outbox.migrations.%s=false]"

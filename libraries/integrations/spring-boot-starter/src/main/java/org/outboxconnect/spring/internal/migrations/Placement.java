@@ -38,7 +38,7 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
   /**
    * Returns the schema, or nothing if the search path decides.
    *
-   * @param preferred the value of {@code outbox.schema}
+   * @param preferred the value of {@code outbox.migrations.schema}
    */
   Optional<String> choose(@Nullable String preferred) {
     Optional<String> onPath = onPath();
@@ -59,7 +59,7 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
     if (preferred != null && !preferred.equals(home)) {
       requireNoRival(home, preferred);
       LOG.info(
-          "The %s stays in schema %s, because outbox.schema places only one that is not installed yet"
+          "The %s stays in schema %s, because outbox.migrations.schema places only one that is not installed yet"
               .formatted(part, home));
     } else if (preferred == null && hasUnusedOwnSchema()) {
       warnOfOthers(null);
@@ -71,7 +71,7 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
       LOG.info("Using the %s in schema %s".formatted(part, Installations.OWN_SCHEMA));
     } else {
       LOG.warn(
-          "Using the %s in schema %s, because outbox.schema places only one that is not installed yet. [Hint: if that belongs to another service, set %s]"
+          "Using the %s in schema %s, because outbox.migrations.schema places only one that is not installed yet. [Hint: if that belongs to another service, set %s]"
               .formatted(part, Installations.OWN_SCHEMA, exactProperty()));
     }
   }

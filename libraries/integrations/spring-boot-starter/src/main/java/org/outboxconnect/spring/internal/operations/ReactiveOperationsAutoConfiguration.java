@@ -55,14 +55,14 @@ public final class ReactiveOperationsAutoConfiguration {
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
     // Earlier releases started such an application without looking at its database.
-    return properties.getSchema() == null ? migrations.onlyWarning() : migrations;
+    return properties.getMigrations().getSchema() == null ? migrations.onlyWarning() : migrations;
   }
 
   private static void withoutConnection(OutboxProperties properties) {
     Log log = LogFactory.getLog(ReactiveOperationsAutoConfiguration.class);
-    if (properties.getSchema() != null && !properties.namesTable()) {
+    if (properties.getMigrations().getSchema() != null && !properties.namesTable()) {
       log.warn(
-          "outbox.schema has no effect, because nothing can look for an existing outbox. [Hint: unless it is on the search path, set outbox.table=SCHEMA.outbox]");
+          "outbox.migrations.schema has no effect, because nothing can look for an existing outbox. [Hint: unless it is on the search path, set outbox.table=SCHEMA.outbox]");
     }
     if (properties.getMigrations().isEnabled()) {
       log.warn(

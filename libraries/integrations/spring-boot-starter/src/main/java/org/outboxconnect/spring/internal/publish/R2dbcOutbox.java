@@ -106,7 +106,7 @@ final class R2dbcOutbox implements ReactiveOutbox {
     boolean isMissing = String.valueOf(failure.getSqlState()).matches("42883|3F000");
     return isMissing
         ? new InvalidDataAccessResourceUsageException(
-            "Cannot publish: the database has no outbox at the name that the writer uses. [Hint: look for the starter's warning at the start; run outboxctl install, or correct outbox.schema or outbox.table]",
+            "Cannot publish: the database has no outbox at the name that the writer uses. [Hint: look for the starter's warning at the start; run outboxctl install, or correct outbox.migrations.schema or outbox.table]",
             failure)
         : ConnectionFactoryUtils.convertR2dbcException("Outbox", null, failure);
   }
