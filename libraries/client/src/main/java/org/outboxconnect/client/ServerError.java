@@ -37,9 +37,9 @@ record ServerError(
     return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
   }
 
-  /** The server translates its messages, but not the name of the routine that checks policies. */
+  /** The server translates its messages, but not the names of the routines that check policies. */
   boolean isFromPolicy() {
-    return "ExecWithCheckOptions".equals(routine);
+    return "ExecWithCheckOptions".equals(routine) || "check_enable_rls".equals(routine);
   }
 
   /** The rule that was broken: a constraint, or a column that must not be null. */

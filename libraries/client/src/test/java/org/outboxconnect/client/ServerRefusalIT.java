@@ -209,13 +209,15 @@ class ServerRefusalIT {
         GRANT INSERT ON guarded TO stranger;
         CREATE FUNCTION note(uuid) RETURNS void LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO public.guarded VALUES ($1)';
         ALTER FUNCTION note OWNER TO stranger""");
-    trigger("PERFORM public.note(NEW.id)");
 
-    SQLException refusal = refusalByTrigger();
+    for (String rowSecurity : List.of("on", "off")) {
+      database.execute("ALTER FUNCTION note SET row_security = " + rowSecurity);
+      trigger("PERFORM public.note(NEW.id)");
 
-    assertThat((Throwable) refusal)
-        .hasMessageContaining("change the table's row-level security policy")
-        .hasMessageNotContaining("outbox_role");
+      assertThat((Throwable) refusalByTrigger())
+          .hasMessageContaining("change the table's row-level security policy")
+          .hasMessageNotContaining("outbox_role");
+    }
   }
 
   @Test
