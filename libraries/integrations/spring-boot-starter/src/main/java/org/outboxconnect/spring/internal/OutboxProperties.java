@@ -147,7 +147,8 @@ public class OutboxProperties {
     /**
      * The PostgreSQL schema for an outbox and an inbox that are not installed yet. outbox_connect
      * is recommended, and the default is the search path. An existing installation stays where it
-     * is. The other stores ignore it.
+     * is. If you install in a schema other than outbox_connect, keep this property set. The other
+     * stores ignore it.
      */
     private @Nullable String schema;
 

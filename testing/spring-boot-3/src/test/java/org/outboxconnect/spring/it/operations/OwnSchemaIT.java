@@ -189,6 +189,38 @@ class OwnSchemaIT {
   }
 
   @Test
+  void should_refuse_a_second_installation_until_the_service_names_it() throws Exception {
+    properties.put("outbox.migrations.schema", "billing");
+    Servers.start(Plain.class, properties).close();
+    properties.put("outbox.migrations.schema", "sales");
+
+    assertThatThrownBy(() -> Servers.start(Plain.class, properties))
+        .hasStackTraceContaining("set outbox.table=sales.outbox]");
+    properties.put("outbox.table", "sales.outbox");
+    assertThatThrownBy(() -> Servers.start(Plain.class, properties))
+        .hasStackTraceContaining("set outbox.inbox.schema=sales]");
+    assertThat(jdbc.queryForList("SELECT FROM pg_namespace WHERE nspname = 'sales'")).isEmpty();
+
+    properties.put("outbox.inbox.schema", "sales");
+    try (ConfigurableApplicationContext app = Servers.start(Plain.class, properties)) {
+      publish(app, "Placed");
+    }
+    assertThat(jdbc.queryForList("SELECT FROM sales.outbox")).hasSize(1);
+  }
+
+  @Test
+  void should_ignore_a_neighbours_inbox_when_it_migrates_none() throws Exception {
+    SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "billing");
+    properties.put("outbox.migrations.inbox", false);
+
+    try (ConfigurableApplicationContext app = Servers.start(Plain.class, properties)) {
+      publish(app, "Placed");
+    }
+
+    assertThat(jdbc.queryForList("SELECT FROM outbox_connect.outbox")).hasSize(1);
+  }
+
+  @Test
   void should_refuse_to_choose_between_two_inboxes() throws Exception {
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "public");
     SchemaMigrator.migrate(database.dataSource(), SchemaScripts.INBOX, "outbox_connect");

@@ -199,18 +199,6 @@ class ReactiveServiceIT {
   }
 
   @Test
-  void should_start_without_its_database_when_the_service_has_its_own_outbox_schema(
-      CapturedOutput log) {
-    Map<String, Object> properties = shop.properties();
-    properties.merge("spring.r2dbc.url", "_missing", (url, more) -> url + "" + more);
-    properties.put("outbox.schema", "billing");
-
-    Servers.start(Plain.class, properties).close();
-
-    assertThat(log).contains("Cannot look for the outbox and inbox");
-  }
-
-  @Test
   void should_start_with_a_hint_when_no_jdbc_url_follows(CapturedOutput log) {
     Map<String, Object> properties = shop.properties();
     properties.put("spring.r2dbc.url", "r2dbc:postgresql://unused/shop?socket=/nonexistent/socket");
@@ -299,7 +287,7 @@ class ReactiveServiceIT {
     assertThat(log).contains("a retry can apply it twice");
   }
 
-  private static UUID publish(ConfigurableApplicationContext app) {
+  static UUID publish(ConfigurableApplicationContext app) {
     return app.getBean(TransactionalOperator.class)
         .transactional(
             app.getBean(ReactiveOutbox.class).publish(OutboxEvent.of("order", "1", "Placed", "{}")))

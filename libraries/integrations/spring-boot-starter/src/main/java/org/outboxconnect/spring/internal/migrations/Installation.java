@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -72,12 +73,48 @@ final class Installation {
 
   /** Points the properties that were not set to an installation outside the search path. */
   void locate() {
+    locateOutbox();
+    locateInbox();
+  }
+
+  /**
+   * For an application whose connections may have another search path than this one. If there are
+   * several installations, the one in outbox_connect may belong to another service.
+   */
+  void locateUnlessSeveral() {
+    if (homes(SchemaScripts.OUTBOX).size() == 1) {
+      locateOutbox();
+    }
+    if (homes(SchemaScripts.INBOX).size() == 1) {
+      locateInbox();
+    }
+  }
+
+  /**
+   * Whether the database has nothing, or only what a first installation has after its first commit:
+   * the latest outbox on the search path. Another instance may be about to commit the inbox, or may
+   * have crashed.
+   */
+  boolean isFirstUnfinished() {
+    Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
+    return (outbox.homes().isEmpty() || outbox.isLatestOnPath())
+        && homes(SchemaScripts.INBOX).isEmpty();
+  }
+
+  Set<String> homes(SchemaScripts part) {
+    return Placement.read(jdbc, part).homes();
+  }
+
+  private void locateOutbox() {
     boolean namesOutbox =
         properties.namesTable()
             && (preferredSchema == null || !properties.getTable().equals("outbox"));
     if (!namesOutbox) {
       choose(SchemaScripts.OUTBOX).ifPresent(schema -> properties.setTable(tableIn(schema)));
     }
+  }
+
+  private void locateInbox() {
     if (properties.getInbox().getSchema() == null) {
       choose(SchemaScripts.INBOX).ifPresent(properties.getInbox()::setSchema);
     }
@@ -86,12 +123,22 @@ final class Installation {
   private Optional<String> choose(SchemaScripts part) {
     try {
       if (isReadable) {
-        return Placement.read(jdbc, part).choose(preferredSchema);
+        Placement placement = Placement.read(jdbc, part);
+        if (preferredSchema != null && isMigrated(part)) {
+          placement.requireNoSecond(preferredSchema);
+        }
+        return placement.choose(preferredSchema);
       }
     } catch (DataAccessException e) {
       noteUnreadable(e);
     }
     return Optional.ofNullable(preferredSchema);
+  }
+
+  private boolean isMigrated(SchemaScripts part) {
+    OutboxProperties.Migrations migrations = properties.getMigrations();
+    return migrations.isEnabled()
+        && (part == SchemaScripts.OUTBOX ? migrations.isOutbox() : migrations.isInbox());
   }
 
   /** The inbox accepts no other names, and these need no quotes in a table's name. */

@@ -45,7 +45,7 @@ public final class Migrations implements InitializingBean {
   private final boolean isInboxOptional;
 
   private final boolean runsRelay;
-  private boolean failsStart = true;
+  private boolean isRequested = true;
   private volatile boolean isOtherDatabase;
   private volatile boolean hasChangedOutbox;
 
@@ -65,9 +65,12 @@ public final class Migrations implements InitializingBean {
     this.properties = properties;
   }
 
-  /** Lets the application start if the migrations fail. */
-  public Migrations onlyWarning() {
-    failsStart = false;
+  /**
+   * For an application that has not asked for migrations. They then make only the first
+   * installation of a database, and a failure does not prevent the start.
+   */
+  public Migrations unrequested() {
+    isRequested = false;
     return this;
   }
 
@@ -76,7 +79,7 @@ public final class Migrations implements InitializingBean {
     try {
       apply();
     } catch (RuntimeException failure) {
-      if (failsStart) {
+      if (isRequested) {
         throw failure;
       }
       LOG.warn(failure.getMessage());
@@ -92,11 +95,34 @@ public final class Migrations implements InitializingBean {
     }
     isInboxPlaced =
         properties.getMigrations().getSchema() != null && properties.getInbox().getSchema() == null;
-    installation.locate();
-    if (properties.getMigrations().isEnabled() && (failsStart || installation.isReadable())) {
-      migrateAll();
+    if (isRequested) {
+      installation.locate();
+      if (properties.getMigrations().isEnabled()) {
+        migrateAll();
+      }
+    } else if (installation.isReadable()) {
+      if (properties.getMigrations().isEnabled()) {
+        installIfFirst(installation);
+      }
+      installation.locateUnlessSeveral();
     }
     installation.checkTable();
+  }
+
+  /**
+   * An existing installation may be in the history of the application's own migration tool, or on a
+   * search path that only the application's own connections have.
+   */
+  private void installIfFirst(Installation installation) {
+    if (installation.isFirstUnfinished()) {
+      migrateAll();
+    } else {
+      LOG.info(
+          "This reactive service applies no migrations, because the database has outboxes in %s and inboxes in %s. [Hint: upgrade with outboxctl install or your migration tool; to let the starter do it, set outbox.migrations.schema to the schema that this service already uses]"
+              .formatted(
+                  installation.homes(SchemaScripts.OUTBOX),
+                  installation.homes(SchemaScripts.INBOX)));
+    }
   }
 
   /**
@@ -262,7 +288,12 @@ public final class Migrations implements InitializingBean {
       SchemaMigrator.Result result = SchemaMigrator.migrate(database, scripts, schema);
       if (result.from() != result.to()) {
         LOG.info(
-            "Migrated the %s from version %d to %d".formatted(name, result.from(), result.to()));
+            "Migrated the %s from version %d to %d, %s"
+                .formatted(
+                    name,
+                    result.from(),
+                    result.to(),
+                    schema == null ? "on the search path" : "in schema " + schema));
       }
       return result.from() != result.to();
     } catch (SQLException e) {
@@ -277,7 +308,7 @@ public final class Migrations implements InitializingBean {
         return false;
       } else if ("42501".equals(e.getSQLState()) && !isOtherDatabase) {
         throw new IllegalStateException(
-            "Cannot migrate the %s. %s [Hint: with an administrator's URL of this database, run `%s`; or set outbox.migrations.%s=false]"
+            "Cannot migrate the %s. %s [Hint: with an administrator's URL of this database, run `%s`; or, for a new installation, create that schema and grant the role CREATE and USAGE on it; or set outbox.migrations.%s=false]"
                 .formatted(name, e.getMessage(), installCommand(database, scripts, schema), name),
             e);
       } else if ("55P03"

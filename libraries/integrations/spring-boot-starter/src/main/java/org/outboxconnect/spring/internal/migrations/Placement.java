@@ -3,6 +3,7 @@ package org.outboxconnect.spring.internal.migrations;
 import static java.util.Objects.requireNonNull;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.commons.logging.Log;
@@ -19,20 +20,28 @@ import org.springframework.jdbc.core.JdbcTemplate;
  * Decides which schema has the outbox or the inbox, if no property names it exactly. One that is in
  * use must stay: a second outbox has no relay, and in a second inbox every event looks new.
  *
- * @param homes the schemas in which that part is installed
+ * @param versions the version of that part in each schema that has it
  * @param path the connection's search path
  */
-record Placement(SchemaPart part, Set<String> homes, List<String> path) {
+record Placement(SchemaPart part, Map<String, Integer> versions, List<String> path) {
 
   private static final Log LOG = LogFactory.getLog(Placement.class);
 
   static Placement read(JdbcTemplate jdbc, SchemaScripts scripts) {
-    ConnectionCallback<Set<String>> find =
-        connection -> SchemaMigrator.versions(connection, scripts).keySet();
+    ConnectionCallback<Map<String, Integer>> find =
+        connection -> SchemaMigrator.versions(connection, scripts);
     return new Placement(
         SchemaPart.of(scripts),
         requireNonNull(jdbc.execute(find)),
         jdbc.queryForList("SELECT unnest(current_schemas(false))::text", String.class));
+  }
+
+  Set<String> homes() {
+    return versions.keySet();
+  }
+
+  boolean isLatestOnPath() {
+    return onPath().map(versions::get).orElse(0) == part.latest();
   }
 
   /**
@@ -45,14 +54,24 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
     if (onPath.isPresent()) {
       keepOnPath(onPath.get(), preferred);
       return Optional.empty();
-    } else if (preferred != null && homes.contains(preferred)) {
+    } else if (preferred != null && homes().contains(preferred)) {
       return Optional.of(preferred);
-    } else if (homes.contains(Installations.OWN_SCHEMA)) {
+    } else if (homes().contains(Installations.OWN_SCHEMA)) {
       reportOwnSchema(preferred);
       return Optional.of(Installations.OWN_SCHEMA);
     }
     warnOfOthers(preferred);
     return Optional.ofNullable(preferred);
+  }
+
+  /** An installation in another schema may be this application's, from an earlier setting. */
+  void requireNoSecond(String preferred) {
+    boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
+    if (wouldInstall && !homes().isEmpty()) {
+      throw new IllegalStateException(
+          "outbox.migrations.schema would create a second %s in schema %s, but this application may have been using one in %s. [Hint: if it has, set outbox.migrations.schema to that schema; if that belongs to another service, set %s]"
+              .formatted(part, preferred, homes(), exactProperty(preferred)));
+    }
   }
 
   private void keepOnPath(String home, @Nullable String preferred) {
@@ -72,46 +91,48 @@ record Placement(SchemaPart part, Set<String> homes, List<String> path) {
     } else {
       LOG.warn(
           "Using the %s in schema %s, because outbox.migrations.schema places only one that is not installed yet. [Hint: if that belongs to another service, set %s]"
-              .formatted(part, Installations.OWN_SCHEMA, exactProperty()));
+              .formatted(part, Installations.OWN_SCHEMA, exactProperty("SCHEMA")));
     }
   }
 
   private Optional<String> onPath() {
-    return path.stream().filter(homes::contains).findFirst();
+    return path.stream().filter(homes()::contains).findFirst();
   }
 
   /** The installation that is used without any property. Any other may be another service's. */
   Optional<String> found() {
-    return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes::contains));
+    return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));
   }
 
   private boolean hasUnusedOwnSchema() {
     return part == SchemaPart.OUTBOX
-        && homes.contains(Installations.OWN_SCHEMA)
+        && homes().contains(Installations.OWN_SCHEMA)
         && !path.contains(Installations.OWN_SCHEMA);
   }
 
   private void requireNoRival(String home, String preferred) {
-    if (homes.contains(preferred)) {
+    if (homes().contains(preferred)) {
       throw new IllegalStateException(
-          "The database has an %s in both schema %s and schema %s, and nothing shows which one this application has been using. [Hint: name it with %s]"
-              .formatted(part, home, preferred, exactProperty()));
+          "The database has an %s in both schema %s and schema %s, and nothing shows which one this application has been using. [Hint: name it with %s; the outbox and the inbox have separate properties, and the rows of the installation that you do not name are ignored]"
+              .formatted(part, home, preferred, exactProperty("SCHEMA")));
     }
   }
 
   private void warnOfOthers(@Nullable String preferred) {
-    if (!homes.isEmpty()) {
+    if (!homes().isEmpty()) {
       LOG.warn(
           "This application uses the %s %s, but the database has installations in %s. [Hint: if it should use one of those, set %s]"
               .formatted(
                   part,
                   preferred == null ? "on its search path " + path : "in schema " + preferred,
-                  homes,
-                  exactProperty()));
+                  homes(),
+                  exactProperty("SCHEMA")));
     }
   }
 
-  private String exactProperty() {
-    return part == SchemaPart.OUTBOX ? "outbox.table=SCHEMA.outbox" : "outbox.inbox.schema";
+  private String exactProperty(String schema) {
+    return part == SchemaPart.OUTBOX
+        ? "outbox.table=" + schema + ".outbox"
+        : "outbox.inbox.schema=" + schema;
   }
 }

@@ -70,14 +70,24 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
 
   private static Optional<PrivateDatabase> configured(Environment environment) {
     return JDBC_PROPERTIES.stream()
-        .filter(names -> environment.getProperty(names.get(0), "").startsWith("jdbc:postgresql:"))
+        .filter(
+            names -> resolve(environment, names.get(0)).orElse("").startsWith("jdbc:postgresql:"))
         .findFirst()
         .map(
             names ->
                 new PrivateDatabase(
                     environment.getRequiredProperty(names.get(0)),
-                    environment.getProperty(names.get(1)),
-                    environment.getProperty(names.get(2))));
+                    resolve(environment, names.get(1)).orElse(null),
+                    resolve(environment, names.get(2)).orElse(null)));
+  }
+
+  /** The value can refer to a variable that only the application's migration job has. */
+  private static Optional<String> resolve(Environment environment, String property) {
+    try {
+      return Optional.ofNullable(environment.getProperty(property));
+    } catch (IllegalArgumentException unresolvedPlaceholder) {
+      return Optional.empty();
+    }
   }
 
   /** Flyway's URL can name another schema than the application uses. */

@@ -55,7 +55,7 @@ public final class ReactiveOperationsAutoConfiguration {
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
     // Earlier releases started such an application without looking at its database.
-    return properties.getMigrations().getSchema() == null ? migrations.onlyWarning() : migrations;
+    return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
 
   private static void withoutConnection(OutboxProperties properties) {
