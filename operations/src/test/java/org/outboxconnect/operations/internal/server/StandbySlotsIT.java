@@ -34,7 +34,7 @@ class StandbySlotsIT {
   private static final String SYNCED =
       "SELECT bool_or(synced AND NOT temporary) FROM pg_replication_slots";
   private static final String LEVEL =
-      "SELECT count(catalog_xmin) = 2 AND count(DISTINCT catalog_xmin::text) = 1 FROM pg_replication_slots";
+      "SELECT count(catalog_xmin) = 2 AND max(age(catalog_xmin)) = 0 FROM pg_replication_slots";
 
   private final WorkFolder folder = WorkFolder.create();
   private PostgresServer primary;
@@ -181,7 +181,7 @@ class StandbySlotsIT {
     install(18);
     PostgresServer promoted = primary.startStandby();
     advanceUntil(primary, promoted, SYNCED);
-    await(primary, LEVEL);
+    settle(primary);
     switchOver(promoted);
     advanceUntil(
         promoted,
@@ -198,7 +198,7 @@ class StandbySlotsIT {
 
     run(primary, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
     advanceUntil(promoted, primary, SYNCED);
-    await(promoted, LEVEL);
+    settle(promoted);
     assertThat(ctl(promoted).run("doctor", IGNORE).exits(0).out())
         .as("a slot that nothing reads proves nothing")
         .contains("Not checked. Whether standby [old]");
@@ -265,6 +265,24 @@ class StandbySlotsIT {
               "SELECT pg_logical_emit_message(true, 'other', '')",
               "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
           return false;
+        });
+  }
+
+  /**
+   * Advances the slot and its copy to the newest catalog_xmin, and uses no transaction ID.
+   * Otherwise a new reader can raise that value, which the standby may report only after the next
+   * confirmation. Unlike a connector, this test's reader never confirms.
+   */
+  private static void settle(PostgresServer source) {
+    Wait.require(
+        LEVEL,
+        Installation.DEADLINE,
+        () -> {
+          run(
+              source,
+              "SELECT pg_log_standby_snapshot()",
+              "SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
+          return "t".equals(ask(source, LEVEL));
         });
   }
 
