@@ -28,7 +28,9 @@ enum Release {
   /** Parks, holds and spills under CDC, and stores the payloads of quarantined events. */
   V0_5_0,
   /** Stores safety copies, and its offsets have the number of the last held event. */
-  V0_6_0;
+  V0_6_0,
+  /** Retries parked events automatically, and its restart requests carry their history. */
+  V0_7_0;
 
   static final Release LATEST = values()[values().length - 1];
 
