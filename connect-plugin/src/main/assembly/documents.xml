@@ -22,6 +22,7 @@
         <include>NOTICE</include>
         <include>CHANGELOG.md</include>
         <!-- Under the same paths as in the repository, so that the guides apply to both. -->
+        <include>schema/one-table/*.sql</include>
         <include>schema/install/*.sql</include>
         <include>schema/migrations/**/*.sql</include>
         <include>schema/admin/**/*.sql</include>

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,12 @@ class ConnectorPresetsPageTest {
       `outbox-debezium.json` has every key of `outbox-cdc.json`, and changes or adds these.
 
       %s
+      ## One table
+
+      `outbox-one-table.json` is the connector of [the one-table setup](../guides/one-table.md). It differs from
+      `outbox-debezium.json` only in these keys.
+
+      %s
       ## Polling
 
       `outbox-polling.json` uses [`PollingOutboxSource`](PollingOutboxSource.md). These keys have the same
@@ -93,8 +100,20 @@ class ConnectorPresetsPageTest {
         REASONS,
         table(cdcValues(base), ShippedFiles.texts(reasons.path("cdc"))),
         table(debezium, ShippedFiles.texts(reasons.path("debezium"))),
+        table(oneTableValues(), ShippedFiles.texts(reasons.path("one-table"))),
         String.join(", ", shared),
         table(own, pollingReasons));
+  }
+
+  /** The value cell of each key in which the one-table preset differs from Debezium's. */
+  private static Map<String, String> oneTableValues() throws IOException {
+    Map<String, String> debezium = settings("outbox-debezium.json");
+    Map<String, String> oneTable = settings("outbox-one-table.json");
+    Map<String, String> cells = new HashMap<>();
+    debezium.keySet().forEach(key -> cells.put(key, "Not set"));
+    oneTable.forEach((key, value) -> cells.put(key, code(value)));
+    cells.keySet().removeIf(key -> Objects.equals(debezium.get(key), oneTable.get(key)));
+    return cells;
   }
 
   /** The value cell of each key: the value of the base, then those of the presets that differ. */

@@ -55,7 +55,7 @@ final class ShippedFiles {
   /** Names of all connector JSON files, the base first. */
   static List<String> connectors() throws IOException {
     return Stream.concat(
-            Stream.of("outbox-cdc.json", "outbox-debezium.json"),
+            Stream.of("outbox-cdc.json", "outbox-debezium.json", "outbox-one-table.json"),
             ConnectorVariant.all().stream().map(ConnectorVariant::file))
         .toList();
   }

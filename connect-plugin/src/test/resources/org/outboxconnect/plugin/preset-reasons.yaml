@@ -94,6 +94,10 @@ debezium:
     fails the task). If you must enable it, `table.json.payload.empty.array.behavior=optional_string` and
     `table.json.payload.null.behavior=optional_bytes` keep empty arrays and nulls.
   transforms.outbox.table.op.invalid.behavior: Updating an event is a mistake. The default only logs and drops the update.
+one-table:
+  heartbeat.action.query: Writes a logical decoding message, which advances an idle slot without a heartbeat table. The message must be transactional, or Debezium can stall after a restart. [Other connectors of the database must exclude it](../guides/one-table.md#other-connectors-on-the-database).
+  table.exclude.list: There is no heartbeat table to exclude.
+
 polling:
   name: Differs from the name of the CDC connector, so that both can exist in one Connect cluster.
   connector.class: Queries the table instead of reading a replication slot.
