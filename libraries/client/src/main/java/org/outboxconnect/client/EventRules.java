@@ -18,8 +18,10 @@ import org.outboxconnect.contract.internal.Topics;
  *
  * @param topics what an aggregate type has to fit into
  * @param explicit null if only the database or the relay checks explicit topics
+ * @param isOneTable whether the relay is Debezium's own connector, which carries only JSON events
+ *     that are routed by their aggregate type
  */
-record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit) {
+record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolean isOneTable) {
 
   static final int DEFAULT_MAX_PAYLOAD_BYTES = Limits.PAYLOAD_BYTES;
 
@@ -31,6 +33,9 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit) {
    * @param trace goes into the headers as far as it is due and has room
    */
   HeadersJson check(OutboxEvent event, TraceContext trace) throws EventFault {
+    if (isOneTable) {
+      checkForOneTable(event);
+    }
     if (event.topic().isPresent()) {
       checkTopic(event.topic().get());
       TopicPattern.DEFAULT.checkType(event.aggregateType());
@@ -45,6 +50,19 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit) {
     return event.original() == null
         ? trace.addTo(headers, event.headers().keySet(), room)
         : headers;
+  }
+
+  private static void checkForOneTable(OutboxEvent event) throws EventFault {
+    if (event.topic().isPresent()) {
+      throw new EventFault(
+          "it has an explicit topic, which the one-table setup cannot deliver",
+          "let the aggregate type choose the topic, or move to the full installation as in docs/guides/one-table.md");
+    }
+    if (!event.isJson()) {
+      throw new EventFault(
+          "it is binary or a tombstone, which the one-table setup cannot deliver",
+          "use a JSON payload, or move to the full installation as in docs/guides/one-table.md");
+    }
   }
 
   private static Map<String, String> storedHeaders(OutboxEvent event) {

@@ -27,6 +27,9 @@ import org.outboxconnect.client.internal.Transactions;
  * UUID, InboxHandler)} and {@link #applyAll} are for a transaction of the caller, and {@link
  * #record} and {@link #recordAll} leave the effect to the caller as well.
  *
+ * <p>On PostgreSQL, {@link #record} and {@code apply} need only the table {@code inbox}, with the
+ * primary key {@code (consumer, message_id)}. The methods for lists need the inbox migrations.
+ *
  * <p>If table {@code inbox} cannot detect duplicates, for example because its primary key is
  * missing, every call throws {@link OutboxException} and the caller must roll back. The table is
  * checked on first use and every second, and its indexes also before a message is skipped. A unique

@@ -2,7 +2,8 @@ package org.outboxconnect.client;
 
 /**
  * How {@link OutboxWriter} writes an event. In each mode the event is published if, and only if,
- * the caller's transaction commits, and a call is one statement and one round trip.
+ * the caller's transaction commits, and a call is one round trip. What the modes say about slots
+ * and housekeeping does not apply with {@link OutboxWriter.Builder#oneTable}.
  */
 public enum OutboxMode {
 

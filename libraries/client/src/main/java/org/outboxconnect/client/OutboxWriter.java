@@ -23,6 +23,9 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
  * <p>Immutable and safe for use by many threads. A {@link Connection} is not: it is used on the
  * calling thread only, and never kept, committed or closed here.
  *
+ * <p>On PostgreSQL, it calls the write functions of a full installation. For a database that has
+ * only an outbox table, use {@link Builder#oneTable}.
+ *
  * <p>It recognizes MySQL, MariaDB and the other databases that have an {@link
  * org.outboxconnect.sql.SqlDialect} from the connection. There, each event stays a row until it is
  * cleaned up, and <b>a failed insert rolls the transaction back</b>, because the database would
@@ -55,15 +58,18 @@ public final class OutboxWriter {
 
   private OutboxWriter(Builder builder) {
     serializer = builder.serializer;
-    rules = new EventRules(builder.topicPattern, builder.explicitTopics);
+    rules = new EventRules(builder.topicPattern, builder.explicitTopics, builder.isOneTable);
     traceSource = builder.traceSource == null ? TraceSource.openTelemetry() : builder.traceSource;
     payloads =
         new PayloadRules(
             builder.maxPayloadBytes, builder.topicPattern, builder.large, true, Integer.MAX_VALUE);
-    statements =
-        new WriteStatements(
-            builder.table.function(builder.mode.functionSuffix()), builder.locksAggregates);
-    inserts = new SqlWrites(builder.table, builder.mode, builder.locksAggregates);
+    PostgresWrites writes =
+        builder.isOneTable
+            ? new OneTableWrites(builder.table, builder.mode)
+            : new FunctionWrites(builder.table.function(builder.mode.functionSuffix()));
+    statements = new WriteStatements(writes, builder.locksAggregates);
+    inserts =
+        new SqlWrites(builder.table, builder.mode, builder.locksAggregates, builder.isOneTable);
     textPayloads = payloads.forText(Integer.MAX_VALUE);
   }
 
@@ -113,8 +119,8 @@ public final class OutboxWriter {
   }
 
   /**
-   * Appends events in the order of the list, all in one statement and one round trip. The order of
-   * the events of a transaction is the order of the calls.
+   * Appends events in the order of the list, all in one round trip. The order of the events of a
+   * transaction is the order of the calls.
    *
    * @param connection open connection with auto-commit off
    * @param events events to append, each once; nothing happens if there are none
@@ -242,6 +248,7 @@ public final class OutboxWriter {
     private @Nullable LargePayloads large;
     private @Nullable PayloadSerializer serializer;
     private boolean locksAggregates;
+    private boolean isOneTable;
 
     private Builder() {}
 
@@ -264,6 +271,23 @@ public final class OutboxWriter {
      */
     public Builder lockAggregates(boolean lock) {
       locksAggregates = lock;
+      return this;
+    }
+
+    /**
+     * Writes to a plain PostgreSQL table that Debezium's own connector reads, instead of calling
+     * the write functions of a full installation. A call sends an {@code INSERT} and a {@code
+     * DELETE}, or only the {@code INSERT} in mode {@link OutboxMode#RETAINED}. With pgjdbc, that is
+     * one round trip. The role needs {@code INSERT}, {@code DELETE} and {@code SELECT (id)}.
+     *
+     * <p>This has Debezium's guarantees and no more: <b>an event is lost if no usable replication
+     * slot exists until it is delivered</b>. Binary payloads, tombstones and explicit topics are
+     * refused with {@link InvalidEventException}, and {@link #build} refuses {@link
+     * OutboxMode#WAL_MESSAGE}. A write to a full installation's own table fails, whereas a table
+     * that a full installation has adopted is accepted.
+     */
+    public Builder oneTable() {
+      isOneTable = true;
       return this;
     }
 
@@ -370,7 +394,12 @@ public final class OutboxWriter {
       return this;
     }
 
-    /** Builds the writer. */
+    /**
+     * Builds the writer.
+     *
+     * @throws IllegalStateException if {@link #oneTable} is combined with {@link
+     *     OutboxMode#WAL_MESSAGE}
+     */
     public OutboxWriter build() {
       return new OutboxWriter(this);
     }

@@ -36,6 +36,11 @@ final class Pgjdbc {
     }
   }
 
+  /** Whether the connection is pgjdbc's, also behind the common pools. */
+  static boolean drives(Connection connection) {
+    return statusOf(connection) != TransactionStatus.UNKNOWN;
+  }
+
   /** The fields of the server's error; empty if it isn't one of the server. */
   static Optional<ServerError> errorOf(SQLException e) {
     return PRESENT ? Driver.errorOf(e) : Optional.empty();

@@ -19,6 +19,8 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final String MIGRATIONS = "schema/migrations/inbox";
   private static final String GRANT =
       "GRANT INSERT, SELECT ON inbox to the role of this connection";
+  private static final String ONE_TABLE =
+      "if the database should have only an inbox table, call record or apply for each message instead";
   private static final String INSERT = "INSERT INTO inbox (consumer, message_id) VALUES (?, ?)";
   private static final String ON_CONFLICT = " ON CONFLICT (consumer, message_id) DO NOTHING";
   private static final InboxChecks.Sql SQL =
@@ -60,7 +62,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
       forceFlushAtCommit(connection, messageId);
       return InboxOutcome.DUPLICATE;
     } catch (SQLException e) {
-      throw explained(e, what, "table inbox");
+      throw explained(e, what, "table inbox", "");
     }
   }
 
@@ -107,7 +109,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
         }
       }
     } catch (SQLException e) {
-      throw explained(e, what, "function inbox_record or table inbox");
+      throw explained(e, what, "function inbox_record or table inbox", ONE_TABLE);
     }
     return ids.stream()
         .map(id -> fresh.remove(id) ? InboxOutcome.FIRST_TIME : InboxOutcome.DUPLICATE)
@@ -125,9 +127,10 @@ final class PostgresInboxRecorder implements InboxRecorder {
     }
   }
 
-  private static OutboxException explained(SQLException e, String what, String uses)
-      throws SQLException {
+  private static OutboxException explained(
+      SQLException e, String what, String uses, String alternative) throws SQLException {
     InboxChecks.refuseIfDefect(e, what);
-    return ServerRefusal.explain(e, new Call(what, uses, MIGRATIONS, GRANT, List.of()));
+    return ServerRefusal.explain(
+        e, new Call(what, uses, MIGRATIONS, GRANT, List.of(), alternative));
   }
 }

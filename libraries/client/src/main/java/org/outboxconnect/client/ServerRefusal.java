@@ -22,7 +22,7 @@ final class ServerRefusal {
   private final String state;
   private final Optional<ServerError> server;
 
-  private ServerRefusal(SQLException original, Call call) {
+  ServerRefusal(SQLException original, Call call) {
     this.original = original;
     this.call = call;
     state = original.getSQLState() == null ? "" : original.getSQLState();
@@ -88,9 +88,29 @@ final class ServerRefusal {
     return explain(e, call);
   }
 
-  private boolean is(String sqlState, String text) {
-    String message = server.map(ServerError::message).orElse(original.getMessage());
-    return state.equals(sqlState) && message != null && message.contains(text);
+  String state() {
+    return state;
+  }
+
+  /** Whether the error has this SQLSTATE, and its message contains the text. */
+  boolean is(String sqlState, String text) {
+    return state.equals(sqlState) && serverMessage().contains(text);
+  }
+
+  /** The server's message. With SQLSTATE classes 22 and 23, it can quote values. */
+  String serverMessage() {
+    return String.valueOf(server.map(ServerError::message).orElse(original.getMessage()));
+  }
+
+  /** Whether the error arose in a database function, such as a trigger. */
+  boolean isInFunction() {
+    return server.filter(ServerError::isInFunction).isPresent();
+  }
+
+  /** The text of an exception about this call. */
+  String message(String problem, String hint) {
+    return "Cannot %s: %s (SQLSTATE %s). %s [Hint: %s]"
+        .formatted(call.what(), problem, state, ROLL_BACK, hint);
   }
 
   private UnsupportedPayloadException unsupportedPayload(int index, String reason, String hint) {
@@ -119,23 +139,24 @@ final class ServerRefusal {
   }
 
   private MissingSchemaException missingSchema() {
-    if (server.filter(ServerError::isInFunction).isPresent()) {
+    if (isInFunction()) {
       return new MissingSchemaException(
           "Cannot %s: a database function uses an object that is missing: %s (SQLSTATE %s). %s [Hint: if a schema or table was renamed, rename it back, because the functions contain its name; otherwise check the table's triggers, and run the migrations in %s]"
-              .formatted(call.what(), server.get().message(), state, ROLL_BACK, call.migrations()),
+              .formatted(call.what(), serverMessage(), state, ROLL_BACK, call.migrations()),
           bare());
     }
     return new MissingSchemaException(
         ("Cannot %s: this database has no %s, or it is not on the search path (SQLSTATE"
                 + " %s). %s [Hint: run the migrations in %s, or specify the schema, as in"
                 + " OutboxWriter.Builder.table(\"outbox_connect.outbox\") or"
-                + " Inbox.inSchema(\"outbox_connect\"). %s]")
+                + " Inbox.inSchema(\"outbox_connect\")%s. %s]")
             .formatted(
                 call.what(),
                 call.uses(),
                 state,
                 ROLL_BACK,
                 call.migrations(),
+                call.alternative().isEmpty() ? "" : "; " + call.alternative(),
                 TestResets.AFTER_DROP),
         bare());
   }
@@ -216,7 +237,7 @@ final class ServerRefusal {
    * What the server said, without detail and context. An error of the driver stays as it is: a
    * connection that broke says nothing about values.
    */
-  private SQLException bare() {
+  SQLException bare() {
     boolean quotesValues = state.startsWith("22") || state.startsWith("23");
     if (server.isEmpty() && !quotesValues) {
       return original;

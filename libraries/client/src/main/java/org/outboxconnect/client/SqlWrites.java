@@ -22,14 +22,24 @@ final class SqlWrites {
   private final SqlChecks checks = new SqlChecks();
   private volatile @Nullable Table parsed;
 
-  SqlWrites(TableName table, OutboxMode mode, boolean locksAggregates) {
+  SqlWrites(TableName table, OutboxMode mode, boolean locksAggregates, boolean isOneTable) {
     this.name = table.unquoted();
-    this.unsupported =
-        mode == OutboxMode.WAL_MESSAGE
-            ? "mode WAL_MESSAGE needs PostgreSQL. [Hint: use the default mode]"
-            : locksAggregates
-                ? "lockAggregates needs PostgreSQL. [Hint: update or lock the aggregate's row before you append]"
-                : null;
+    this.unsupported = unsupported(mode, locksAggregates, isOneTable);
+  }
+
+  /** Says which of the writer's settings needs PostgreSQL; null if none does. */
+  private static @Nullable String unsupported(
+      OutboxMode mode, boolean locksAggregates, boolean isOneTable) {
+    if (mode == OutboxMode.WAL_MESSAGE) {
+      return "mode WAL_MESSAGE needs PostgreSQL. [Hint: use the default mode]";
+    }
+    if (locksAggregates) {
+      return "lockAggregates needs PostgreSQL. [Hint: update or lock the aggregate's row before you append]";
+    }
+    if (isOneTable) {
+      return "oneTable needs PostgreSQL. [Hint: remove it, and install the outbox for this database as in docs/guides/other-sql-databases.md]";
+    }
+    return null;
   }
 
   /** Any failure rolls the transaction back. */

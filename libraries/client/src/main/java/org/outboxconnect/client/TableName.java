@@ -84,6 +84,11 @@ record TableName(String schema, String table) {
     return function("");
   }
 
+  /** The table's quoted name as a string literal, whatever standard_conforming_strings is. */
+  String literal() {
+    return "E'" + quoted().replace("\\", "\\\\").replace("'", "''") + "'";
+  }
+
   private static String quote(String identifier) {
     return '"' + identifier.replace("\"", "\"\"") + '"';
   }

@@ -143,6 +143,35 @@ class OutboxWriterRefusalsTest {
   }
 
   @Test
+  void should_send_and_upload_nothing_when_the_one_table_setup_cannot_deliver_an_event() {
+    MemoryStore store = new MemoryStore();
+    OutboxWriter oneTable = OutboxWriter.builder().oneTable().payloadStore(store, 0, 100).build();
+    List<OutboxEvent> events =
+        List.of(
+            anEvent().payloadBytes(new byte[1], "a/b").build(),
+            anEvent().tombstone().build(),
+            anEvent().topic("orders").build());
+
+    for (OutboxEvent event : events) {
+      List<OutboxEvent> batch = List.of(anEvent().build(), event);
+      assertThatThrownBy(() -> oneTable.appendAll(connection, batch))
+          .isInstanceOf(InvalidEventException.class)
+          .hasMessageContainingAll("index 1 of 2", "the one-table setup cannot deliver");
+      assertThatThrownBy(() -> oneTable.commands(batch)).isInstanceOf(InvalidEventException.class);
+    }
+    assertThat(store.objects()).isEmpty();
+  }
+
+  @Test
+  void should_refuse_wal_messages_for_the_one_table_setup() {
+    OutboxWriter.Builder builder = OutboxWriter.builder().mode(OutboxMode.WAL_MESSAGE).oneTable();
+
+    assertThatThrownBy(builder::build)
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("WAL_MESSAGE does not work with oneTable()");
+  }
+
+  @Test
   void should_name_both_places_when_an_event_is_in_the_list_twice() {
     OutboxEvent twice = anEvent().build();
 

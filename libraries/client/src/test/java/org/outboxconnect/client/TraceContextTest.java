@@ -21,7 +21,7 @@ class TraceContextTest {
   private static final String TRACEPARENT =
       "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
   private static final String ADDED = "{\"traceparent\":\"" + TRACEPARENT + "\"}";
-  private static final EventRules RULES = new EventRules(TopicPattern.DEFAULT, null);
+  private static final EventRules RULES = new EventRules(TopicPattern.DEFAULT, null, false);
 
   @RegisterExtension final CapturedLog log = new CapturedLog(); // not valid: one warning each
 

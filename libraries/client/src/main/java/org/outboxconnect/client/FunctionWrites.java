@@ -1,0 +1,137 @@
+package org.outboxconnect.client;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.outboxconnect.client.OutboxWriter.Command;
+import org.outboxconnect.contract.internal.postgresql.Installations;
+
+/** Writes events by calling a write function of the full installation. */
+final class FunctionWrites implements PostgresWrites {
+
+  private static final String MIGRATIONS = "schema/migrations/outbox";
+  private static final String GRANT =
+      "run outboxctl install --writer with the role of this connection, or grant it "
+          + Installations.role("writer")
+          + " in this database; after creating an"
+          + " outbox, run schema/admin/1_roles.sql; see docs/guides/security.md";
+
+  private static final String ONE_TABLE =
+      "if the database should have only an outbox table, call oneTable() on the writer's builder instead, as in docs/guides/one-table.md";
+
+  /**
+   * One text for any number of events, so that the driver prepares it once. The casts let
+   * PostgreSQL, not the driver, turn text into uuid and jsonb: Vert.x accepts strings only for a
+   * parameter whose type is text[]. The IDs are known here, so their number is enough of an answer.
+   */
+  private static final String ARRAY_FORM =
+      "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
+
+  private static final String ROW_FORM =
+      "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
+
+  /** A further column for the array form. A DBA may have granted only that form. */
+  private static final String MAY_CALL_ROW_FORM =
+      ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
+
+  /** How a single event is written. The row form costs the server less. */
+  private enum SingleEvents {
+    UNDECIDED,
+    ROW_FORM,
+    ARRAY_FORM
+  }
+
+  /** The address omits the URL's parameters, which can contain a password that keeps changing. */
+  private record Login(String address, String role) {}
+
+  private final String function;
+
+  /** One writer can serve several roles and databases, whose privileges differ. */
+  private final Map<Login, SingleEvents> singleEvents;
+
+  private final String arrayForm;
+  private final String rowForm;
+
+  FunctionWrites(String function) {
+    this.function = function;
+    this.singleEvents = new ConcurrentHashMap<>();
+    this.arrayForm = ARRAY_FORM.formatted(function);
+    this.rowForm = ROW_FORM.formatted(function);
+  }
+
+  @Override
+  public List<Command> commands(EventColumns columns) {
+    return List.of(new Command(arrayForm, columns.arguments()));
+  }
+
+  @Override
+  public void execute(Connection connection, EventColumns columns) throws SQLException {
+    List<String[]> arguments = columns.arguments();
+    switch (fitsRowForm(columns) ? singleEventsOf(connection) : SingleEvents.ARRAY_FORM) {
+      case UNDECIDED -> writeAndDecide(connection, arguments);
+      case ROW_FORM -> writeRow(connection, arguments);
+      case ARRAY_FORM -> TextArrays.execute(connection, arrayForm, arguments);
+    }
+  }
+
+  @Override
+  public OutboxException explain(SQLException failure, EventColumns columns, String what)
+      throws SQLException {
+    Call call = new Call(what, "function " + function, MIGRATIONS, GRANT, columns.ids(), ONE_TABLE);
+    return ServerRefusal.explain(failure, call, columns.firstBinary(), columns.topics());
+  }
+
+  /** For JSON with an explicit topic, only the array form measures the text as it is given. */
+  private static boolean fitsRowForm(EventColumns columns) {
+    return columns.size() == 1
+        && (columns.topics().get(0) == null || columns.firstBinary() != OutboxException.NO_EVENT);
+  }
+
+  private SingleEvents singleEventsOf(Connection connection) throws SQLException {
+    return singleEvents.getOrDefault(login(connection), SingleEvents.UNDECIDED);
+  }
+
+  /** The driver knows this without asking the server. A mock can have no metadata. */
+  private static Login login(Connection connection) throws SQLException {
+    DatabaseMetaData database = connection.getMetaData();
+    if (database == null) {
+      return new Login("", "");
+    }
+    String address = String.valueOf(database.getURL()).split("\\?", 2)[0];
+    return new Login(address, String.valueOf(database.getUserName()));
+  }
+
+  private void writeAndDecide(Connection connection, List<String[]> arguments) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(arrayForm + MAY_CALL_ROW_FORM)) {
+      TextArrays.bind(connection, statement, arguments);
+      statement.setString(arguments.size() + 1, function);
+      statement.execute();
+      try (ResultSet answer = statement.getResultSet()) {
+        boolean mayCall = answer != null && answer.next() && answer.getBoolean(2);
+        singleEvents.put(
+            login(connection), mayCall ? SingleEvents.ROW_FORM : SingleEvents.ARRAY_FORM);
+      }
+    }
+  }
+
+  /** The array form takes the ID first, and the row form last. */
+  private void writeRow(Connection connection, List<String[]> arguments) throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(rowForm)) {
+      for (int position = 1; position < arguments.size(); position++) {
+        statement.setString(position, arguments.get(position)[0]);
+      }
+      statement.setString(arguments.size(), arguments.get(0)[0]);
+      statement.execute();
+    } catch (SQLException failure) {
+      if ("42501".equals(failure.getSQLState())) { // as after SET ROLE or a REVOKE
+        singleEvents.put(login(connection), SingleEvents.ARRAY_FORM);
+      }
+      throw failure;
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package org.outboxconnect.client;
+
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * Explains a failed write in the terms of the one-table setup, which has no migrations or roles.
+ */
+final class OneTableRefusal {
+
+  private static final String FILE = "schema/one-table/outbox.sql";
+
+  private OneTableRefusal() {}
+
+  /**
+   * Returns the exception to throw instead of the driver's.
+   *
+   * @throws SQLException as {@link ServerRefusal#explain(SQLException, Call)} does
+   */
+  static OutboxException explain(
+      SQLException failure, TableName table, List<String> ids, String what) throws SQLException {
+    String name = "table " + table.quoted();
+    String grant =
+        "run GRANT INSERT, DELETE, SELECT (id) ON %s TO the role of this connection, which also needs USAGE on the schema; if the table belongs to a full installation, remove oneTable() from the writer instead"
+            .formatted(table.quoted());
+    Call call = new Call(what, name, FILE, grant, ids);
+    ServerRefusal refusal = new ServerRefusal(failure, call);
+
+    if (refusal.is(OneTableSql.REFUSED, OneTableSql.FULL_INSTALLATION)) {
+      return new OutboxException(
+          refusal.message(
+              name
+                  + " belongs to a full installation, where an event that bypasses the write functions can be lost",
+              "remove oneTable() from the writer, or name your own table with table(…)"),
+          refusal.bare());
+    }
+    if (refusal.is(OneTableSql.REFUSED, OneTableSql.ROWS_DIFFER)) {
+      return new OutboxException(
+          refusal.message(
+              "a trigger, rule or row-level security policy of %s has skipped, changed or kept a row"
+                  .formatted(name),
+              "drop the trigger or rule, or add policies that let this role select and delete the rows that it inserts; to keep rows, use OutboxMode.RETAINED"),
+          refusal.bare());
+    }
+    return switch (refusal.state()) {
+      case "42P01", "3F000", "42703", "42804", "42883" -> wrongDefinition(refusal, name);
+      default -> ServerRefusal.explain(failure, call);
+    };
+  }
+
+  /** Explains a missing table or column, or a column of another type. */
+  private static MissingSchemaException wrongDefinition(ServerRefusal refusal, String name) {
+    String problem =
+        "%s is missing or is not defined as the writer expects: %s"
+            .formatted(name, refusal.serverMessage());
+    String hint =
+        refusal.isInFunction()
+            ? "correct the table's trigger or policy"
+            : "the table needs the columns id uuid, aggregate_type text, aggregate_id text, event_type text, payload jsonb and headers jsonb, as in %s; if it is not on the search path, name its schema with table(…)"
+                .formatted(FILE);
+    return new MissingSchemaException(refusal.message(problem, hint), refusal.bare());
+  }
+}

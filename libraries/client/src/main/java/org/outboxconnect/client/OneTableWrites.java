@@ -1,0 +1,116 @@
+package org.outboxconnect.client;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import org.outboxconnect.client.OneTableSql.Statements;
+import org.outboxconnect.client.OutboxWriter.Command;
+
+/**
+ * Writes events in the one-table setup: an {@code INSERT}, which Debezium reads from the WAL, and a
+ * {@code DELETE} of the same rows unless they are retained.
+ */
+final class OneTableWrites implements PostgresWrites {
+
+  private final TableName table;
+  private final boolean retainsRows;
+  private final Form oneEvent;
+  private final Form lists;
+
+  /**
+   * The statements for one kind of parameters.
+   *
+   * @param both the two statements in one text, which pgjdbc sends in one round trip
+   */
+  private record Form(Statements statements, String both, boolean takesArrays) {
+    Form(Statements statements, boolean takesArrays) {
+      this(statements, statements.insert() + "; " + statements.delete(), takesArrays);
+    }
+  }
+
+  OneTableWrites(TableName table, OutboxMode mode) {
+    this.table = table;
+    this.retainsRows =
+        switch (mode) {
+          case TRANSIENT -> false;
+          case RETAINED -> true;
+          case WAL_MESSAGE ->
+              throw new IllegalStateException(
+                  "Mode WAL_MESSAGE does not work with oneTable(), because the connector of the one-table setup reads only rows. [Hint: use mode TRANSIENT or RETAINED, or the full installation]");
+        };
+    this.oneEvent = new Form(OneTableSql.forOneEvent(table), false);
+    this.lists = new Form(OneTableSql.forLists(table), true);
+  }
+
+  /** The caller cannot be relied on to read row counts, so the server checks them. */
+  @Override
+  public List<Command> commands(EventColumns columns) {
+    String[] ids = idsOf(columns);
+    Command insert = new Command(OneTableSql.counted(lists.statements.insert()), withIds(columns));
+    Command delete = new Command(OneTableSql.counted(lists.statements.delete()), List.of(ids, ids));
+    return retainsRows ? List.of(insert) : List.of(insert, delete);
+  }
+
+  @Override
+  public void execute(Connection connection, EventColumns columns) throws SQLException {
+    Form form = columns.size() == 1 ? oneEvent : lists;
+    if (retainsRows) {
+      run(connection, form.statements.insert(), columns.arrays(), form);
+    } else if (Pgjdbc.drives(connection)) {
+      run(connection, form.both, withIds(columns), form);
+    } else {
+      run(connection, form.statements.insert(), columns.arrays(), form);
+      run(connection, form.statements.delete(), List.<String[]>of(idsOf(columns)), form);
+    }
+  }
+
+  private static String[] idsOf(EventColumns columns) {
+    return columns.arrays().get(0);
+  }
+
+  /** The six columns, followed by the IDs. */
+  private static List<String[]> withIds(EventColumns columns) {
+    List<String[]> parameters = new ArrayList<>(columns.arrays());
+    parameters.add(idsOf(columns));
+    return List.copyOf(parameters);
+  }
+
+  /** Runs the SQL, each statement of which must change one row for each event. */
+  private static void run(Connection connection, String sql, List<String[]> parameters, Form form)
+      throws SQLException {
+    int events = parameters.get(0).length;
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      if (form.takesArrays) {
+        TextArrays.bind(connection, statement, parameters);
+      } else {
+        for (int i = 0; i < parameters.size(); i++) {
+          statement.setString(i + 1, parameters.get(i)[0]);
+        }
+      }
+      statement.execute();
+      do {
+        if (statement.getUpdateCount() != events) {
+          abort(connection);
+        }
+      } while (statement.getMoreResults() || statement.getUpdateCount() != -1);
+    }
+  }
+
+  /**
+   * Aborts the transaction, so that a caller who ignores the error cannot commit without events.
+   */
+  private static void abort(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(OneTableSql.ABORT);
+    }
+  }
+
+  @Override
+  public OutboxException explain(SQLException failure, EventColumns columns, String what)
+      throws SQLException {
+    return OneTableRefusal.explain(failure, table, columns.ids(), what);
+  }
+}

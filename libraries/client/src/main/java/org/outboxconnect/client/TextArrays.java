@@ -1,0 +1,30 @@
+package org.outboxconnect.client;
+
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.List;
+
+/** Runs statements whose parameters are text arrays. */
+final class TextArrays {
+
+  private TextArrays() {}
+
+  static void execute(Connection connection, String sql, List<String[]> arrays)
+      throws SQLException {
+    try (PreparedStatement statement = connection.prepareStatement(sql)) {
+      bind(connection, statement, arrays);
+      statement.execute();
+    }
+  }
+
+  /** Sets the statement's first parameters to the arrays. */
+  static void bind(Connection connection, PreparedStatement statement, List<String[]> arrays)
+      throws SQLException {
+    int position = 0;
+    for (String[] array : arrays) {
+      // pgjdbc sends an array of strings in binary form, so nothing is escaped or parsed.
+      statement.setArray(++position, connection.createArrayOf("text", array));
+    }
+  }
+}

@@ -1,0 +1,343 @@
+package org.outboxconnect.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.outboxconnect.client.TestEvents.anEvent;
+
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.DecodedChange.DecodedEvent;
+import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.postgres.PgBouncer;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.WorkFolder;
+import org.outboxconnect.testing.RequiredTool;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** The writer's option {@code oneTable()}, with only the privileges of the packaged SQL file. */
+@Tag("ci")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class OneTableWriterIT {
+
+  @RegisterExtension static final OneTableDatabase database = new OneTableDatabase("one_table");
+
+  private static final String TRACEPARENT =
+      "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+
+  private final OutboxWriter writer = OutboxWriter.builder().oneTable().build();
+
+  /** The ways in which the writer's statements reach the server. */
+  enum Route {
+    PGJDBC,
+    OTHER_JDBC_DRIVER,
+    COMMANDS;
+
+    void write(OutboxWriter writer, Connection connection, List<OutboxEvent> events)
+        throws SQLException {
+      switch (this) {
+        case PGJDBC -> writer.appendAll(connection, events);
+        case OTHER_JDBC_DRIVER -> writer.appendAll(withOneStatementAtATime(connection), events);
+        case COMMANDS -> {
+          for (OutboxWriter.Command command : writer.commands(events)) {
+            TextArrays.execute(
+                withOneStatementAtATime(connection), command.sql(), command.parameters());
+          }
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void should_publish_committed_events_in_order_and_leave_no_row(Route route) throws SQLException {
+    try (Connection connection = database.begin()) {
+      route.write(writer, connection, numbered(0, 1));
+      route.write(writer, connection, numbered(1, 301));
+      connection.commit();
+      route.write(writer, connection, numbered(301, 302));
+      connection.rollback();
+    }
+
+    assertThat(relayedTypes()).containsExactlyElementsOf(types(0, 301));
+    assertThat(database.query("SELECT id FROM outbox")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void should_only_insert_when_rows_are_retained(Route route) throws SQLException {
+    database.execute("REVOKE DELETE, SELECT ON outbox FROM " + database.service());
+    OutboxWriter retaining = OutboxWriter.builder().oneTable().mode(OutboxMode.RETAINED).build();
+    try (Connection connection = database.begin()) {
+      route.write(retaining, connection, numbered(0, 1));
+      route.write(retaining, connection, numbered(1, 3));
+      connection.commit();
+    }
+
+    assertThat(relayedTypes()).containsExactly("0", "1", "2");
+    assertThat(database.query("SELECT event_type FROM outbox")).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 200})
+  void should_write_with_the_trace_context_in_one_round_trip(int events) throws Exception {
+    OutboxWriter traced =
+        OutboxWriter.builder()
+            .oneTable()
+            .traceContext(() -> Map.of("traceparent", TRACEPARENT))
+            .build();
+    try (WireTap wire = new WireTap(database.server().port())) {
+      PGSimpleDataSource source = database.dataSource();
+      source.setPortNumbers(new int[] {wire.port()});
+      source.setSslMode("disable");
+      source.setGssEncMode("disable");
+      try (Connection connection = source.getConnection()) {
+        connection.setAutoCommit(false);
+        TestDatabase.execute(connection, "SELECT 1"); // so that BEGIN is not counted
+        for (int call = 0; call < 12; call++) { // the driver prepares from the fifth use on
+          wire.forget();
+          traced.appendAll(connection, numbered(0, events));
+          assertThat(wire.roundTrips()).as("call %d: %s", call, wire.sent()).isOne();
+        }
+        connection.commit();
+      }
+    }
+
+    assertThat(database.relayed())
+        .hasSize(12 * events)
+        .allMatch(event -> event.headers().contains(TRACEPARENT));
+  }
+
+  @Test
+  @RequiredTool("pgbouncer")
+  void should_write_behind_pgbouncer_in_transaction_mode() throws Exception {
+    try (PgBouncer bouncer = PgBouncer.before(database.server(), "one_table")) {
+      PGSimpleDataSource source = bouncer.dataSource();
+      source.setPrepareThreshold(0);
+      try (Connection one = source.getConnection();
+          Connection other = source.getConnection()) {
+        one.setAutoCommit(false);
+        other.setAutoCommit(false);
+        for (int next = 0; next < 30; next += 3) {
+          writer.appendAll(one, numbered(next, next + 1));
+          writer.appendAll(other, numbered(next + 1, next + 3));
+          one.commit();
+          other.commit();
+        }
+      }
+    }
+
+    assertThat(relayedTypes()).containsExactlyElementsOf(types(0, 30));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE TRIGGER keep BEFORE DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION skip()",
+        "CREATE TRIGGER lose BEFORE INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION skip()",
+        "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY; CREATE POLICY only_inserts ON outbox FOR INSERT WITH CHECK (true)"
+      })
+  void should_abort_the_transaction_when_a_row_is_kept_or_skipped(String change)
+      throws SQLException {
+    database.execute(
+        "CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';"
+            + change);
+    for (Route route : Route.values()) {
+      for (int events : List.of(1, 2)) {
+        try (Connection connection = database.begin()) {
+          assertThatThrownBy(() -> route.write(writer, connection, numbered(0, events)))
+              .isInstanceOf(route == Route.COMMANDS ? SQLException.class : OutboxException.class)
+              .hasMessageContainingAll("a trigger, rule or", "has skipped, changed or kept a row");
+          assertThat(Pgjdbc.statusOf(connection)).isEqualTo(TransactionStatus.ABORTED);
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"INSERT", "DELETE", "SELECT (id)"})
+  void should_name_the_grant_when_a_privilege_is_missing(String privilege) throws SQLException {
+    database.execute("REVOKE %s ON outbox FROM %s".formatted(privilege, database.service()));
+    try (Connection connection = database.begin()) {
+      assertThatThrownBy(() -> writer.append(connection, anEvent().build()))
+          .isInstanceOf(SQLException.class)
+          .hasMessageContainingAll("42501", "GRANT INSERT, DELETE, SELECT (id) ON \"outbox\"")
+          .hasMessageNotContaining("outboxctl");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ALTER TABLE outbox DROP COLUMN headers                | column "headers"
+          ALTER TABLE outbox ALTER id TYPE text                 | text = uuid
+          ALTER TABLE outbox ALTER aggregate_id TYPE int USING 0 | column "aggregate_id" is of type integer
+          ALTER TABLE outbox RENAME TO events                   | relation "outbox" does not exist
+          """)
+  void should_name_the_difference_when_the_table_is_not_as_expected(String change, String cause)
+      throws SQLException {
+    database.execute(change);
+    try (Connection connection = database.begin()) {
+      assertThatThrownBy(() -> writer.append(connection, anEvent().build()))
+          .isInstanceOf(MissingSchemaException.class)
+          .hasMessageContainingAll(cause, "schema/one-table/outbox.sql");
+    }
+  }
+
+  @Test
+  void should_name_the_event_when_a_retained_row_has_its_id() throws SQLException {
+    OutboxWriter retaining = OutboxWriter.builder().oneTable().mode(OutboxMode.RETAINED).build();
+    OutboxEvent event = anEvent().build();
+    try (Connection connection = database.begin()) {
+      retaining.append(connection, event);
+
+      assertThatThrownBy(() -> writer.appendAll(connection, List.of(anEvent().build(), event)))
+          .isInstanceOf(DuplicateEventException.class)
+          .hasMessageContaining("index 1");
+    }
+  }
+
+  @Test
+  void should_name_both_remedies_and_write_nothing_without_the_option() throws SQLException {
+    try (Connection connection = database.begin()) {
+      assertThatThrownBy(() -> OutboxWriter.builder().build().append(connection, anEvent().build()))
+          .isInstanceOf(MissingSchemaException.class)
+          .hasMessageContainingAll("schema/migrations/outbox", "oneTable()");
+      connection.commit();
+    }
+
+    assertThat(database.relayed()).isEmpty();
+  }
+
+  @Test
+  void should_write_to_a_table_with_an_odd_name_and_a_position_of_its_own() throws SQLException {
+    database.execute(
+        """
+        ALTER TABLE outbox ADD position bigserial; GRANT USAGE ON outbox_position_seq TO PUBLIC;
+        ALTER TABLE outbox RENAME TO "It's \\ %s ""odd""?\"""");
+    OutboxWriter odd =
+        OutboxWriter.builder().oneTable().table("\"It's \\ %s \"\"odd\"\"?\"").build();
+    try (Connection connection = database.begin()) {
+      odd.appendAll(connection, numbered(0, 1));
+      odd.appendAll(connection, numbered(1, 3));
+      connection.commit();
+    }
+
+    assertThat(relayedTypes()).containsExactly("0", "1", "2");
+  }
+
+  @Test
+  void should_refuse_a_full_installations_table_and_accept_the_one_that_it_adopts()
+      throws SQLException {
+    try (Connection owner = database.beginAsOwner()) {
+      for (int call = 0; call < 12; call++) { // so that the server keeps a plan
+        writer.append(owner, anEvent().build());
+      }
+      TestDatabase.execute(owner, "CREATE SCHEMA full_one; SET search_path = full_one");
+      owner.setAutoCommit(true);
+      SchemaScripts.OUTBOX.apply(owner);
+      owner.setAutoCommit(false);
+
+      for (Route route : Route.values()) {
+        for (int events : List.of(1, 2)) {
+          assertThatThrownBy(() -> route.write(writer, owner, numbered(0, events)))
+              .hasMessageContainingAll("belongs to a full installation", "remove oneTable()");
+          owner.rollback();
+        }
+      }
+      owner.setAutoCommit(true);
+      TestDatabase.execute(owner, SchemaScripts.ADMIN.scripts().get(0).text()); // the roles
+      TestDatabase.execute(owner, "CALL outbox_adopt('public.outbox', send_unpublished => true)");
+    }
+
+    try (Connection connection = database.begin()) {
+      OutboxWriter.builder().oneTable().build().appendAll(connection, numbered(0, 2));
+      connection.commit();
+    }
+    assertThat(database.query("SELECT event_type FROM full_one.outbox ORDER BY position"))
+        .containsExactly("0", "1");
+    assertThat(database.query("SELECT id FROM public.outbox")).isEmpty();
+  }
+
+  @Test
+  void should_plan_no_catalog_scan_for_a_plain_table() throws SQLException {
+    try (Connection connection = database.begin()) {
+      assertPlansNoScan(connection);
+    }
+  }
+
+  @Test
+  @Tag("extended")
+  void should_write_without_a_catalog_scan_on_the_oldest_postgresql() throws Exception {
+    try (WorkFolder folder = WorkFolder.create();
+        PostgresServer server = PostgresServer.builder().major(14).start(folder);
+        Connection connection = server.connect()) {
+      connection.setAutoCommit(false);
+      TestDatabase.execute(connection, OneTableDatabase.script("CURRENT_USER"));
+
+      assertPlansNoScan(connection);
+      for (Route route : Route.values()) {
+        route.write(writer, connection, numbered(0, 2));
+      }
+      TestDatabase.execute(
+          connection, "ALTER TABLE outbox ADD position bigint GENERATED ALWAYS AS IDENTITY");
+      assertThatThrownBy(() -> writer.append(connection, anEvent().build()))
+          .hasMessageContaining("belongs to a full installation");
+    }
+  }
+
+  private static void assertPlansNoScan(Connection connection) throws SQLException {
+    String insert = OneTableSql.forOneEvent(TableName.parse("outbox")).insert();
+
+    assertThat(TestDatabase.query(connection, "EXPLAIN (COSTS OFF) " + insert.replace("?", "NULL")))
+        .containsExactly("Insert on outbox", "  ->  Result");
+  }
+
+  /** Hides that the driver is pgjdbc, and fails if a text contains several statements. */
+  private static Connection withOneStatementAtATime(Connection driver) {
+    return (Connection)
+        Proxy.newProxyInstance(
+            Connection.class.getClassLoader(),
+            new Class<?>[] {Connection.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("isWrapperFor")) {
+                return false;
+              }
+              if (method.getName().equals("prepareStatement")) {
+                assertThat((String) arguments[0]).doesNotContain(";");
+              }
+              try {
+                return method.invoke(driver, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
+  private static List<OutboxEvent> numbered(int from, int to) {
+    return types(from, to).stream().map(type -> anEvent().eventType(type).build()).toList();
+  }
+
+  private static List<String> types(int from, int to) {
+    return IntStream.range(from, to).mapToObj(Integer::toString).toList();
+  }
+
+  private static List<String> relayedTypes() throws SQLException {
+    return database.relayed().stream().map(DecodedEvent::eventType).toList();
+  }
+}
