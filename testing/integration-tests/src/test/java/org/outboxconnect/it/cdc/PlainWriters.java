@@ -3,10 +3,12 @@ package org.outboxconnect.it.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -15,7 +17,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.outboxconnect.stack.process.Wait;
 
-/** Writers that know nothing of this project. Each has one aggregate, and numbers its events. */
+/** Writers that keep running during a change. Each has one aggregate, and numbers its events. */
 final class PlainWriters implements AutoCloseable {
 
   private static final int WRITERS = 3;
@@ -27,22 +29,39 @@ final class PlainWriters implements AutoCloseable {
   private final AtomicInteger committed = new AtomicInteger();
   private volatile boolean finishing;
 
+  /** Commits one event, whose payload is its number. */
+  interface Transaction {
+    void run(Connection connection, int aggregate, int number) throws SQLException;
+  }
+
   /** The SQL of a transaction is a format for the aggregate's number and the event's number. */
   PlainWriters(CdcPipeline pipeline, String transaction) {
+    this(
+        pipeline,
+        pipeline::superuser,
+        (connection, aggregate, number) -> {
+          try (Statement statement = connection.createStatement()) {
+            statement.execute(
+                transaction.formatted(aggregate, number) + "; SELECT pg_sleep(0.004)");
+          }
+        });
+  }
+
+  PlainWriters(CdcPipeline pipeline, Callable<Connection> login, Transaction transaction) {
     this.pipeline = pipeline;
     for (int i = 0; i < WRITERS; i++) {
       int aggregate = i;
-      writers.add(threads.submit(() -> write(transaction, aggregate)));
+      writers.add(threads.submit(() -> write(login, transaction, aggregate)));
     }
   }
 
-  private List<Integer> write(String transaction, int aggregate) throws Exception {
+  private List<Integer> write(Callable<Connection> login, Transaction transaction, int aggregate)
+      throws Exception {
     List<Integer> numbers = new ArrayList<>();
-    try (Connection connection = pipeline.superuser();
-        Statement statement = connection.createStatement()) {
+    try (Connection connection = login.call()) {
       for (int number = 0; number != LAST; ) {
         number = finishing ? LAST : number + 1;
-        statement.execute(transaction.formatted(aggregate, number) + "; SELECT pg_sleep(0.004)");
+        transaction.run(connection, aggregate, number);
         numbers.add(number);
         committed.incrementAndGet();
       }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.outboxconnect.it.cdc.CdcPipeline;
 import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.stack.sql.SqlProduct;
@@ -40,7 +41,16 @@ public final class Tools {
   /** Returns the output, after checking the exit code. */
   public static String run(int exitCode, String jar, String arguments)
       throws IOException, InterruptedException {
-    Process process = new ProcessBuilder(command(jar, arguments)).redirectErrorStream(true).start();
+    return run(exitCode, jar, arguments, Map.of());
+  }
+
+  /** The same with further environment variables. */
+  public static String run(
+      int exitCode, String jar, String arguments, Map<String, String> variables)
+      throws IOException, InterruptedException {
+    ProcessBuilder builder = new ProcessBuilder(command(jar, arguments)).redirectErrorStream(true);
+    builder.environment().putAll(variables);
+    Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
     return output;

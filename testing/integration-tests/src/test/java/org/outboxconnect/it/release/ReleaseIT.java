@@ -67,6 +67,25 @@ class ReleaseIT {
     }
   }
 
+  @Test
+  @RequiredTool("psql")
+  void should_deliver_alert_and_grow_when_a_user_follows_the_page_for_one_table(@TempDir Path home)
+      throws Exception {
+    try (OneTableUser user = new OneTableUser(DIST, home)) {
+      user.installsThePlugin();
+      user.createsTheTableAndTheConnector();
+      user.writesAndReadsAnEvent();
+      user.getsAnAlert();
+      user.findsOnlyTheTableAndThePublication();
+      user.addsAnInboxAndDeletesOldRows();
+      user.restartsAfterALostSlot();
+      user.movesToTheFullInstallation();
+      user.movesTheInbox();
+
+      assertThat(user.remainingCommands()).isEmpty();
+    }
+  }
+
   private static String run(String command) throws IOException {
     try (Terminal terminal = new Terminal(CdcPipeline.root())) {
       return terminal.run(command);

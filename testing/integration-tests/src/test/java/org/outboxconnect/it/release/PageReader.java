@@ -1,0 +1,109 @@
+package org.outboxconnect.it.release;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.regex.Pattern;
+import org.outboxconnect.it.cdc.CdcPipeline;
+import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.process.FreePorts;
+
+/**
+ * Pastes the commands of a page in their order, and changes only addresses. The worker starts
+ * without our plugin, our properties and config providers.
+ */
+abstract class PageReader implements AutoCloseable {
+
+  final EmbeddedStack stack;
+  final Terminal terminal;
+  private final String page;
+  private final Queue<String> commands;
+
+  PageReader(Path release, Path home, String file) throws IOException, SQLException {
+    Path plugins = Files.createDirectory(home.resolve("plugins"));
+    stack =
+        EmbeddedStack.builder().pluginFolder(plugins).workerSetting("config.providers", "").start();
+    page =
+        Files.readString(CdcPipeline.root().resolve(file))
+            .replace("5432", Integer.toString(stack.postgres().port()))
+            .replace("db.example.com", stack.postgres().host())
+            .replace("/opt/connect/plugins", plugins.toString())
+            .replace("http://localhost:8083", stack.connect().worker(0).restUrl())
+            .replace("localhost:9092", stack.broker().bootstrapServers());
+    commands = new ArrayDeque<>(blocks("bash"));
+    terminal = new Terminal(home);
+    terminal.run("ln -s '%s'/*.tar.gz .".formatted(release));
+    terminal.run("export OUTBOX_MONITOR_LISTEN=127.0.0.1:" + FreePorts.next());
+    provideDatabase();
+    provideConsoleConsumer();
+  }
+
+  private void provideDatabase() throws IOException, SQLException {
+    try (Connection connection = stack.postgres().connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute("CREATE ROLE admin SUPERUSER LOGIN PASSWORD 'secret'");
+      statement.execute("CREATE ROLE my_service LOGIN");
+      statement.execute("CREATE DATABASE shop OWNER my_service");
+    }
+    terminal.run("export PGPASSWORD=secret PSQLRC=none");
+  }
+
+  /** Kafka publishes the tool's classes to Maven, but not its script. */
+  private void provideConsoleConsumer() throws IOException {
+    Path broker = CdcPipeline.root().resolve("testing/embedded-stack/runtimes/kafka-4.4");
+    String classPath =
+        Files.readString(broker.resolve("target/classpath")).strip()
+            + ":"
+            + Path.of("target/kafka-tools/*").toAbsolutePath();
+    terminal.save(
+        "kafka-console-consumer.sh",
+        """
+        #!/bin/sh
+        exec java -cp '%s' org.apache.kafka.tools.consumer.ConsoleConsumer --timeout-ms %d "$@"
+        """
+            .formatted(classPath, GENEROUS.toMillis()));
+    terminal.run("chmod +x kafka-console-consumer.sh; PATH=$PWD:$PATH");
+  }
+
+  void installsThePlugin() throws IOException {
+    paste("tar");
+    stack.connect().worker(0).stop();
+    stack.connect().worker(0).start();
+  }
+
+  List<String> remainingCommands() {
+    return List.copyOf(commands);
+  }
+
+  String paste(String expectedPart) throws IOException {
+    return terminal.run(next(expectedPart));
+  }
+
+  String next(String expectedPart) {
+    assertThat(commands.peek()).as("The page's next command").contains(expectedPart);
+    return commands.remove();
+  }
+
+  final List<String> blocks(String language) {
+    return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
+        .matcher(page)
+        .results()
+        .map(block -> block.group(1))
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    terminal.close();
+    stack.close();
+  }
+}
