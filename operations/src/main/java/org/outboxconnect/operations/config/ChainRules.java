@@ -225,7 +225,10 @@ final class ChainRules {
           "router-missing",
           KEY,
           "without EventRouter, rows reach Kafka as change records, keyed by row",
-          Setup.movingKeys(true, "copy the transforms of outbox-cdc.json"));
+          Setup.movingKeys(
+              true,
+              "copy the transforms of "
+                  + (setup.isOneTable() ? "outbox-one-table.json" : "outbox-cdc.json")));
     } else if (setup.usesOurSchema()) {
       Map<String, String> chain = new HashMap<>(setup.config);
       chain.remove(setup.model.ruleKey("on.violation")); // it has the rule cannot-park

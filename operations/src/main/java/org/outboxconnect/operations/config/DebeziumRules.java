@@ -11,6 +11,10 @@ final class DebeziumRules {
 
   private static final String HEARTBEAT_QUERY = "heartbeat.action.query";
   private static final long MAX_HEARTBEAT_MILLIS = 20_000;
+
+  /** With a default worker's offset flush, this stays below the monitor's three minutes. */
+  private static final long MAX_ONE_TABLE_HEARTBEAT_MILLIS = 60_000;
+
   private static final Pattern BEAT =
       Pattern.compile("(?i)\\boutbox_beat\\s*\\(\\s*(?:slot\\s*=>\\s*)?(?:'([^']*)')?");
 
@@ -66,7 +70,10 @@ final class DebeziumRules {
           "publication-name",
           "publication.name",
           "Debezium does not quote the name, so the server looks for another publication, and PostgreSQL 18 then skips every event",
-          "use at most 63 lower-case letters, digits and _; for an installed outbox, choose a new one, as in `outboxctl recover --connect URL --publication outbox_events`");
+          "use at most 63 lower-case letters, digits and _"
+              + (setup.isOneTable()
+                  ? ""
+                  : "; for an installed outbox, choose a new one, as in `outboxctl recover --connect URL --publication outbox_events`"));
     }
     String key = "publication.autocreate.mode";
     if (setup.is("plugin.name", "pgoutput")
@@ -177,11 +184,19 @@ final class DebeziumRules {
     Matcher beat = BEAT.matcher(setup.value(HEARTBEAT_QUERY));
     String slot = setup.value("slot.name");
     String interval = setup.value("heartbeat.interval.ms").strip();
-    if (interval.matches("\\d{1,10}") && Long.parseLong(interval) > MAX_HEARTBEAT_MILLIS) {
+    boolean isOneTable = setup.isOneTable();
+    String preset =
+        isOneTable
+            ? "outbox-one-table.json, or in outbox-debezium.json for a full installation"
+            : "outbox-debezium.json";
+    long longest = isOneTable ? MAX_ONE_TABLE_HEARTBEAT_MILLIS : MAX_HEARTBEAT_MILLIS;
+    if (interval.matches("\\d{1,10}") && Long.parseLong(interval) > longest) {
       setup.warn(
           "heartbeat-slow",
           "heartbeat.interval.ms",
-          "the status and the monitor measure the delay by heartbeats, so they report a healthy connector as late",
+          isOneTable
+              ? "an idle slot advances only after a heartbeat, so the monitor can report a healthy connector as blocked"
+              : "the status and the monitor measure the delay by heartbeats, so they report a healthy connector as late",
           "set it to 10000");
     }
     if (setup.is("heartbeat.interval.ms", "0")) {
@@ -189,10 +204,9 @@ final class DebeziumRules {
           "heartbeat-off",
           "heartbeat.interval.ms",
           effect,
-          "set it and heartbeat.action.query as in outbox-debezium.json");
+          "set it and heartbeat.action.query as in " + preset);
     } else if (!setup.has(HEARTBEAT_QUERY)) {
-      setup.warn(
-          "heartbeat-without-query", HEARTBEAT_QUERY, effect, "set it as in outbox-debezium.json");
+      setup.warn("heartbeat-without-query", HEARTBEAT_QUERY, effect, "set it as in " + preset);
     } else if (setup.is(
         HEARTBEAT_QUERY, ".*pg_logical_emit_message\\s*\\(\\s*(transactional\\s*=>\\s*)?'?f.*")) {
       setup.report(

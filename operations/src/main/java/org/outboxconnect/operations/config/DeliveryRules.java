@@ -46,7 +46,8 @@ final class DeliveryRules {
           "errors-tolerated",
           "errors.tolerance",
           "Connect drops every event that an SMT, a converter or Kafka rejects",
-          "remove it; the guard's on.violation=park or quarantine gets past invalid events");
+          "remove it; the guard's on.violation=%s gets past invalid events"
+              .formatted(setup.isOneTable() ? "quarantine" : "park or quarantine"));
     } else if (polling
         && (!setup.has("errors.tolerance") || setup.is("errors.tolerance", "none"))) {
       setup.warn(
@@ -130,7 +131,7 @@ final class DeliveryRules {
           "converter-without-effect",
           key,
           "Debezium's own class cannot carry binary payloads or tombstones, even with this converter",
-          "use OutboxCdcSource, or " + USE_STRING);
+          setup.isOneTable() ? USE_STRING : "use OutboxCdcSource, or " + USE_STRING);
     }
   }
 

@@ -78,7 +78,9 @@ final class FilterRules {
             "outbox-filtered",
             key,
             "it leaves out " + DEFAULT_OUTBOX + ", and " + LOST,
-            "remove it, or let outboxctl doctor compare it with the database");
+            setup.isOneTable()
+                ? "remove it, unless your table has another name"
+                : "remove it, or let outboxctl doctor compare it with the database");
       }
     }
   }
@@ -92,7 +94,16 @@ final class FilterRules {
             .filter(router -> !setup.has(router.key("predicate")))
             .isPresent();
     String heartbeats = "public.outbox_heartbeat";
-    if (!filtered && (unconditional || setup.usesOurSchema())) {
+    if (setup.isOneTable()) {
+      // Its publication has only the outbox, unless Debezium creates that publication.
+      if (!filtered && setup.isNot("publication.autocreate.mode", "disabled|no_tables")) {
+        setup.error(
+            "tables-not-limited",
+            INCLUDE,
+            "the first row of any other captured table fails the task",
+            "list the outbox table, or set publication.autocreate.mode=disabled");
+      }
+    } else if (!filtered && (unconditional || setup.usesOurSchema())) {
       setup.report(
           setup.usesOurSchema() || !setup.is("publication.autocreate.mode", "disabled"),
           "tables-not-limited",

@@ -86,6 +86,22 @@ final class Setup {
                             "(org\\.outboxconnect\\.smt\\.)?(Outbox(Guard|Headers|Message)|IsOutboxInsert)"));
   }
 
+  /**
+   * Whether the connector is that of the one-table setup: Debezium's class with our SMTs, and
+   * nothing of the full installation. A copy that has lost its heartbeat counts only without a
+   * table filter, which the full installation needs for its heartbeat table.
+   */
+  boolean isOneTable() {
+    String heartbeat = config.getOrDefault("heartbeat.action.query", "");
+    boolean hasTableFilter = has("table.include.list") || has("table.exclude.list");
+    return kind == Kind.DEBEZIUM
+        && usesOurSchema()
+        && !is("heartbeat.action.query", ".*outbox_(beat|heartbeat).*")
+        && !isReference("heartbeat.action.query")
+        && model.transform("OutboxMessage").isEmpty()
+        && (heartbeat.contains("'outbox-heartbeat'") || !hasTableFilter);
+  }
+
   /** The value or its default; empty if there is none, or if a config provider supplies it. */
   String value(String key) {
     return isReference(key) ? "" : config.getOrDefault(key, defaults.getOrDefault(key, "")).strip();

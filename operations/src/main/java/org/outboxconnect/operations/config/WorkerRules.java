@@ -100,7 +100,9 @@ final class WorkerRules {
           "override-refused",
           POLICY,
           "the worker rejects " + rejected,
-          "use a no-overrides preset, or allow these settings on the worker");
+          setup.isOneTable()
+              ? "allow these settings on the worker, or move them into its producer.* properties"
+              : "use a no-overrides preset, or allow these settings on the worker");
     }
   }
 }

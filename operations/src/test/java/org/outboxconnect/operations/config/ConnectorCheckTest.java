@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 class ConnectorCheckTest {
@@ -106,6 +107,29 @@ class ConnectorCheckTest {
                 assertThat(finding.hint().contains("other partitions"))
                     .as(finding.toString())
                     .isEqualTo(movesKeys));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "-heartbeat.interval.ms",
+        "-heartbeat.action.query",
+        "publication.name=Outbox",
+        "-publication.autocreate.mode",
+        "table.include.list=public.orders",
+        "transforms=guard,headers",
+        "errors.tolerance=all",
+        "value.converter=org.outboxconnect.connect.OutboxConverter"
+      })
+  void should_advise_nothing_that_the_one_table_setup_lacks(String edits) throws IOException {
+    assertThat(ConnectorCheck.check(json(edited("one-table", edits))))
+        .isNotEmpty()
+        .extracting(Finding::hint)
+        .allSatisfy(
+            hint ->
+                assertThat(hint)
+                    .doesNotContainPattern(
+                        "outboxctl|outbox_|OutboxCdcSource|park|as in outbox-debezium|outbox-cdc"));
   }
 
   @Test
