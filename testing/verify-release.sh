@@ -176,7 +176,7 @@ check_mixed_releases() {
 
 # The demo's exit code says that every event was delivered, although it killed the worker.
 check_demo() {
-  local user=(env)
+  local user=(env) setup
   cp -R "$dist" "$work/copy"
   ln -s copy/demo.sh "$work/demo"
   if [ "$(id -u)" = 0 ]; then
@@ -185,9 +185,11 @@ check_demo() {
       env HOME="$home" MAVEN_OPTS="$MAVEN_OPTS -Duser.home=$home")
   fi
   cd "$work"
-  "${user[@]}" ${JAVA25_HOME:+"JAVA_HOME=$JAVA25_HOME"} sh "$work/demo" --events 2000 </dev/null >demo.log 2>&1 ||
-    { tail -n 30 demo.log >&2 && fail 'the demo does not run from the release'; }
-  tail -n 1 demo.log
+  for setup in '' --one-table; do
+    "${user[@]}" ${JAVA25_HOME:+"JAVA_HOME=$JAVA25_HOME"} sh "$work/demo" ${setup:+"$setup"} --events 2000 </dev/null >demo.log 2>&1 ||
+      { tail -n 30 demo.log >&2 && fail "the demo does not run from the release${setup:+ with $setup}"; }
+    tail -n 1 demo.log
+  done
 }
 
 # Root's Maven repository is closed to others, so "nobody" gets hard links to its files. Maven downloads what

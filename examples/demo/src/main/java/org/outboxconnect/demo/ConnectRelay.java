@@ -1,7 +1,7 @@
 package org.outboxconnect.demo;
 
+import java.nio.file.Path;
 import java.time.Duration;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.connect.ConnectRest;
 import org.outboxconnect.stack.connect.ConnectorFile;
@@ -17,14 +17,12 @@ final class ConnectRelay implements Relay {
   private final ConnectRest rest;
   private final ConnectorFile connector;
 
-  ConnectRelay(EmbeddedStack stack, Shop database, RelayKind kind, OutboxMode mode) {
+  ConnectRelay(EmbeddedStack stack, Shop database, Path preset) {
     this.stack = stack;
     this.database = database;
     this.rest = stack.connect().rest();
     this.connector =
-        database.configure(
-            ConnectorFile.read(DemoStack.connector(kind, mode))
-                .secretsFolder(stack.secretsFolder()));
+        database.configure(ConnectorFile.read(preset).secretsFolder(stack.secretsFolder()));
   }
 
   @Override

@@ -89,6 +89,12 @@ final class DemoOptions {
           "The database: postgresql (the default), mysql, mariadb, h2, sqlite, mongodb, dynamodb or firestore. They need mysqld, mariadbd, mongod or the emulator moto_server on the PATH, or Google's Firestore emulator.")
   private String store = POSTGRESQL;
 
+  @Option(
+      names = "--one-table",
+      description =
+          "Run the one-table setup instead of the full installation: one outbox table, one inbox table and Debezium's connector. Needs PostgreSQL, cdc, and the mode transient or retained.")
+  private boolean oneTable;
+
   @Option(names = "--no-kill", description = "Do not kill the worker.")
   private boolean noKill;
 
@@ -174,6 +180,10 @@ final class DemoOptions {
     return Optional.of(store).filter(name -> name.equals("mongodb") || EMULATED.contains(name));
   }
 
+  boolean oneTable() {
+    return oneTable;
+  }
+
   boolean kill() {
     return !noKill;
   }
@@ -201,11 +211,14 @@ final class DemoOptions {
     requirePositive(spec, "--rate", rate());
     requireOneOf(spec, "--store", store, STORES);
     requireOneOf(spec, "--relay", relayName(), RELAYS);
+    requireOneOf(spec, "--mode", modeName(), MODES);
+    if (oneTable) {
+      checkOneTable(spec);
+    }
     if (!isPostgres() && (relay() == RelayKind.CDC || keepRunning)) {
       throw usage(
           spec, "--relay cdc and --keep-running need PostgreSQL. [Hint: omit them or --store]");
     }
-    requireOneOf(spec, "--mode", modeName(), MODES);
     if (relay() != RelayKind.CDC && mode() != OutboxMode.RETAINED) {
       throw usage(
           spec,
@@ -217,6 +230,26 @@ final class DemoOptions {
           spec,
           "--events %d is too few to kill the worker mid-run, expected at least %d. [Hint: or add --no-kill]"
               .formatted(events(), FEWEST_EVENTS_WITH_KILL));
+    }
+  }
+
+  private void checkOneTable(CommandSpec spec) {
+    if (!isPostgres()) {
+      throw usage(
+          spec,
+          "--one-table needs PostgreSQL, found --store %s. [Hint: omit --store or --one-table]"
+              .formatted(store));
+    }
+    if (relay() != RelayKind.CDC) {
+      throw usage(
+          spec,
+          "--one-table uses Debezium's connector, so it cannot use --relay %s. [Hint: omit --relay or --one-table]"
+              .formatted(relayName()));
+    }
+    if (mode() == OutboxMode.WAL_MESSAGE) {
+      throw usage(
+          spec,
+          "--one-table relays only rows, and --mode wal-message writes none. [Hint: --mode transient or retained]");
     }
   }
 

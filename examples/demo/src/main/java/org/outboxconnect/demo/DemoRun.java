@@ -1,6 +1,8 @@
 package org.outboxconnect.demo;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
@@ -8,6 +10,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.sql.SqlDatabaseServer;
 
 /** One run of the demo, from an empty folder to the result. Used once, on one thread. */
@@ -54,10 +57,7 @@ final class DemoRun {
       Shop database =
           documents != null
               ? documents
-              : store == null
-                  ? PostgresDemoDatabase.create(
-                      stack.postgres(), DemoStack.PASSWORD, options.relay(), options.mode())
-                  : new StoreDemoDatabase(store);
+              : store == null ? createDatabase(stack.postgres()) : new StoreDemoDatabase(store);
       Result result = runKeepingLogsOnFailure(stack, database);
       line.stop();
       ExitCode exitCode = report(result, database);
@@ -66,6 +66,13 @@ final class DemoRun {
       }
       return exitCode;
     }
+  }
+
+  private Shop createDatabase(PostgresServer server) throws IOException, SQLException {
+    return options.oneTable()
+        ? OneTableDatabase.create(server, DemoStack.PASSWORD)
+        : FullInstallationDatabase.create(
+            server, DemoStack.PASSWORD, options.relay(), options.mode());
   }
 
   private Result runKeepingLogsOnFailure(EmbeddedStack stack, Shop database) {
@@ -88,7 +95,7 @@ final class DemoRun {
     Relay relay =
         options.relay() == RelayKind.EMBEDDED
             ? new EmbeddedRelay(stack, database)
-            : new ConnectRelay(stack, database, options.relay(), options.mode());
+            : new ConnectRelay(stack, database, DemoStack.connector(options));
     try (OrderTopic topic = new OrderTopic(bootstrapServers);
         OrderWriter writer = new OrderWriter(database, outbox(database), parts, counters);
         OrderConsumer consumer =
@@ -114,7 +121,9 @@ final class DemoRun {
   }
 
   private OutboxWriter outbox(Shop database) {
-    return OutboxWriter.builder().table(database.outboxTable()).mode(options.mode()).build();
+    OutboxWriter.Builder builder =
+        OutboxWriter.builder().table(database.outboxTable()).mode(options.mode());
+    return (options.oneTable() ? builder.oneTable() : builder).build();
   }
 
   private void writeBeforeTheConnectorExists(OrderWriter writer) {

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.stack.EmbeddedStack;
 import org.outboxconnect.stack.EmbeddedStackBuilder;
 import org.outboxconnect.stack.process.StackException;
@@ -72,8 +71,17 @@ final class DemoStack {
   }
 
   /** The JSON file that users POST. */
-  static Path connector(RelayKind relay, OutboxMode mode) {
-    return file("connector-configs/" + relay.connectorFile(mode));
+  static Path connector(DemoOptions options) {
+    String preset =
+        options.oneTable()
+            ? "outbox-one-table.json"
+            : options.relay().connectorFile(options.mode());
+    return file("connector-configs/" + preset);
+  }
+
+  /** The SQL file that users of the one-table setup run. */
+  static Path oneTableSql() {
+    return file("schema/one-table/outbox.sql");
   }
 
   /** Where the logs of a run stay that could not be finished. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.outboxconnect.client.OutboxMode;
@@ -22,16 +23,19 @@ final class KeepRunning {
         Connect     %s
 
       In another terminal, write an event:
-        %6$s sql "SELECT outbox_connect.%7$s('order', '42', 'OrderPlaced', '{\\"total\\": 7}')"
+        %6$s sql "%7$s"
       Then read the events of order 42 from topic order.events:
         %6$s read 42
 
-      For the getting-started guide, paste these lines there:
+      %9$s, paste these lines there:
         export JDBC_URL=%1$s BOOTSTRAP_SERVERS=%4$s
         export DATABASE_URL=%8$s CONNECT_URL=%5$s
 
       Ctrl-C stops and removes everything.
       """;
+
+  /** The aggregate type, aggregate ID, event type and payload, for a shell's double quotes. */
+  private static final String EVENT = "'order', '42', 'OrderPlaced', '{\\\"total\\\": 7}'";
 
   private KeepRunning() {}
 
@@ -50,8 +54,11 @@ final class KeepRunning {
             bootstrapServers,
             options.relay() == RelayKind.EMBEDDED ? "none" : stack.connect().worker(0).restUrl(),
             shellWord(java.toString()) + " " + shellWord("@" + arguments),
-            writeFunction(options.mode()),
-            superuserUrl(stack.postgres())));
+            options.oneTable()
+                ? oneTableWrite(options.mode())
+                : "SELECT outbox_connect.%s(%s)".formatted(writeFunction(options.mode()), EVENT),
+            superuserUrl(stack.postgres()),
+            options.oneTable() ? "For your own programs" : "For the getting-started guide"));
     err.flush();
     try {
       new CountDownLatch(1).await();
@@ -82,6 +89,16 @@ final class KeepRunning {
                 bootstrapServers)
             .map(argument -> '"' + argument.replace("\\", "\\\\").replace("\"", "\\\"") + '"')
             .toList());
+  }
+
+  /** The driver runs both statements in one transaction. */
+  private static String oneTableWrite(OutboxMode mode) {
+    UUID id = UUID.randomUUID();
+    String insert =
+        "INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload) VALUES (%s, %s) RETURNING id";
+    return mode == OutboxMode.RETAINED
+        ? insert.formatted("gen_random_uuid()", EVENT)
+        : insert.formatted("'" + id + "'", EVENT) + "; DELETE FROM outbox WHERE id = '" + id + "'";
   }
 
   private static String writeFunction(OutboxMode mode) {

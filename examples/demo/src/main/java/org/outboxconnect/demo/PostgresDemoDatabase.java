@@ -5,76 +5,42 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import org.outboxconnect.client.Inbox;
-import org.outboxconnect.client.OutboxMode;
-import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /**
- * The shop's database: the shipped schema, applied as a team would, and the demo's own tables. Four
- * roles with different privileges, so that the demo reveals a grant that the schema lacks.
+ * The shop's database on PostgreSQL. Its four roles have different privileges, so that the demo
+ * reveals a grant that the shipped SQL lacks.
  */
-final class PostgresDemoDatabase extends DemoDatabase {
+abstract class PostgresDemoDatabase extends DemoDatabase {
 
-  private static final String OWNER = "shop_owner";
-  private static final String CONSUMER = "shipping_service";
-
-  private static final List<String> GRANTS =
-      List.of(
-          "GRANT SELECT, INSERT, UPDATE ON orders TO " + SERVICE,
-          "GRANT INSERT ON written TO " + SERVICE,
-          "GRANT INSERT ON shipments TO " + CONSUMER,
-          "GRANT USAGE ON SCHEMA outbox_connect TO " + CONSUMER,
-          "GRANT SELECT, INSERT ON outbox_connect.inbox TO " + CONSUMER,
-          "GRANT SELECT, INSERT, UPDATE, DELETE ON outbox_connect.inbox_progress, outbox_connect.inbox_attempt, outbox_connect.inbox_parked TO "
-              + CONSUMER);
+  static final String OWNER = "shop_owner";
+  static final String CONSUMER = "shipping_service";
 
   private final PostgresServer server;
   private final String password;
   private final RelayKind relay;
 
-  private PostgresDemoDatabase(PostgresServer server, String password, RelayKind relay) {
+  PostgresDemoDatabase(PostgresServer server, String password, RelayKind relay) {
     this.server = server;
     this.password = password;
     this.relay = relay;
   }
 
-  /**
-   * Makes roles, database, schema, and what the relay needs of a DBA, in this order.
-   *
-   * @param password of every role
-   */
-  static DemoDatabase create(
-      PostgresServer server, String password, RelayKind relay, OutboxMode mode)
-      throws SQLException {
-    PostgresDemoDatabase database = new PostgresDemoDatabase(server, password, relay);
+  /** Creates the database and its owner. */
+  void createDatabase() throws SQLException {
     try (Connection superuser = server.connect()) {
-      database.createLogin(superuser, OWNER, "");
+      createLogin(superuser, OWNER, "");
       execute(superuser, "CREATE DATABASE " + NAME + " OWNER " + OWNER);
     }
-    try (Connection owner = database.connect(OWNER)) {
-      execute(owner, "CREATE SCHEMA outbox_connect; SET search_path = outbox_connect");
-      SchemaScripts.OUTBOX.apply(owner);
-      SchemaScripts.INBOX.apply(owner);
-    }
-    try (Connection superuser = database.connectAsSuperuser()) {
-      relay.admin().apply(superuser);
-      if (mode == OutboxMode.WAL_MESSAGE) {
-        // The connector declares this too, but the first events are written before it exists.
-        execute(superuser, "SELECT outbox_connect.outbox_set_relay('unknown', messages => true)");
-      }
-      database.createLogin(superuser, SERVICE, "IN ROLE outbox_writer");
-      database.createLogin(superuser, CONSUMER, "");
-      database.createLogin(superuser, CONNECTOR, relay.attributes());
-    }
-    try (Connection owner = database.connect(OWNER)) {
-      createTables(owner);
-      for (String statement : GRANTS) {
-        execute(owner, statement);
-      }
-    }
-    return database;
+  }
+
+  /** Creates the demo's own tables, and grants them to the two services. */
+  static void createShopTables(Connection owner) throws SQLException {
+    createTables(owner);
+    execute(owner, "GRANT SELECT, INSERT, UPDATE ON orders TO " + SERVICE);
+    execute(owner, "GRANT INSERT ON written TO " + SERVICE);
+    execute(owner, "GRANT INSERT ON shipments TO " + CONSUMER);
   }
 
   @Override
@@ -92,7 +58,7 @@ final class PostgresDemoDatabase extends DemoDatabase {
     return server.dataSource(NAME).getConnection();
   }
 
-  private Connection connect(String role) throws SQLException {
+  Connection connect(String role) throws SQLException {
     return DriverManager.getConnection(server.jdbcUrl(NAME), role, password);
   }
 
@@ -109,16 +75,6 @@ final class PostgresDemoDatabase extends DemoDatabase {
   @Override
   ConnectorFile configure(ConnectorFile packaged) {
     return packaged;
-  }
-
-  @Override
-  String outboxTable() {
-    return "outbox_connect.outbox";
-  }
-
-  @Override
-  Inbox inbox() {
-    return super.inbox().inSchema("outbox_connect");
   }
 
   @Override
@@ -143,11 +99,10 @@ final class PostgresDemoDatabase extends DemoDatabase {
 
   @Override
   long insertedRows() {
-    return query("SELECT pg_stat_get_tuples_inserted('outbox_connect.outbox'::regclass)");
+    return query("SELECT pg_stat_get_tuples_inserted('%s'::regclass)".formatted(outboxTable()));
   }
 
-  private void createLogin(Connection superuser, String role, String attributes)
-      throws SQLException {
+  void createLogin(Connection superuser, String role, String attributes) throws SQLException {
     execute(
         superuser, "CREATE ROLE %s LOGIN PASSWORD '%s' %s".formatted(role, password, attributes));
   }

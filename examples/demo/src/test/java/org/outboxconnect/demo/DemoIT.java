@@ -4,8 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +42,45 @@ class DemoIT {
     // No worker restarts within a second: a smaller figure would come from the killed one.
     assertThat(run.count("outage_ms")).isGreaterThan(1000);
     assertThat(run.err()).contains("outbox_emit(");
+  }
+
+  @Test
+  void should_deliver_from_one_table_when_the_worker_is_killed() throws Exception {
+    RunDemo run = assertGoodRun(0, DemoIT::assertOnlyOneTableSetup, "--one-table");
+
+    assertThat(run.count("outage_ms")).isGreaterThan(1000);
+  }
+
+  @Test
+  @Tag("soak")
+  void should_deliver_and_keep_retained_events_in_one_table() throws Exception {
+    assertGoodRun(1000, DemoIT::assertOnlyOneTableSetup, "--one-table", "--mode", "retained");
+  }
+
+  private static void assertOnlyOneTableSetup(Connection connection) throws SQLException {
+    // Objects that PostgreSQL itself creates have OIDs below 16384.
+    String objects =
+        """
+        SELECT 'table ' || relname FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p')
+        UNION ALL SELECT 'publication ' || pubname FROM pg_publication
+        UNION ALL SELECT 'function ' || proname FROM pg_proc WHERE oid >= 16384
+        UNION ALL SELECT 'trigger ' || tgname FROM pg_trigger
+        UNION ALL SELECT 'group ' || rolname FROM pg_roles WHERE oid >= 16384 AND NOT rolcanlogin""";
+    List<String> found = new ArrayList<>();
+    try (Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(objects)) {
+      while (rows.next()) {
+        found.add(rows.getString(1));
+      }
+    }
+    assertThat(found)
+        .containsExactlyInAnyOrder(
+            "table outbox",
+            "table inbox",
+            "publication outbox",
+            "table orders",
+            "table written",
+            "table shipments");
   }
 
   @Test
@@ -95,8 +140,14 @@ class DemoIT {
     assertThat(run.count("outage_ms")).as("a JVM has restarted").isGreaterThan(200);
   }
 
-  /** Runs the demo, then executes the commands that --keep-running prints. */
   private RunDemo assertGoodRun(int outboxRows, String... options) throws Exception {
+    return assertGoodRun(outboxRows, connection -> {}, options);
+  }
+
+  /** Runs the demo, executes the commands that --keep-running prints, and checks the database. */
+  private RunDemo assertGoodRun(
+      int outboxRows, ThrowingConsumer<Connection> databaseCheck, String... options)
+      throws Exception {
     RunningDemo demo = new RunningDemo("--events 1000 --rate 1000 " + String.join(" ", options));
     RunDemo run;
     try {
@@ -109,6 +160,9 @@ class DemoIT {
           .contains("eventType: OrderPlaced");
       if (outboxRows == 0) { // outbox_append returns the position instead of the ID
         assertThat(read).contains("id: " + written);
+      }
+      try (Connection connection = demo.connect()) {
+        databaseCheck.accept(connection);
       }
     } finally {
       run = demo.stop();

@@ -4,14 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.outboxconnect.stack.process.Wait;
 
 /** A demo with {@code --keep-running}, on a thread of this JVM. */
 final class RunningDemo {
+
+  private static final Pattern JDBC_URL = Pattern.compile("JDBC_URL=(\\S+)");
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
@@ -39,6 +45,12 @@ final class RunningDemo {
       throw new AssertionError("The demo exited: " + err.toString(UTF_8));
     }
     return err.toString(UTF_8).lines().filter(line -> line.contains("bin/java")).toList();
+  }
+
+  /** Connects to the demo's database as the service, at the address that the demo printed. */
+  Connection connect() throws SQLException {
+    String url = JDBC_URL.matcher(err.toString(UTF_8)).results().findFirst().orElseThrow().group(1);
+    return DriverManager.getConnection(url, DemoDatabase.SERVICE, DemoStack.PASSWORD);
   }
 
   RunDemo stop() throws Exception {
