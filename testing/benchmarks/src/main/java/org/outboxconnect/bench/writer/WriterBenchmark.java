@@ -2,6 +2,8 @@ package org.outboxconnect.bench.writer;
 
 import static org.outboxconnect.bench.pairing.Ratio.Better.LOWER;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -42,12 +44,13 @@ public final class WriterBenchmark implements Benchmark {
   /**
    * Starts the server and connects.
    *
+   * @param root the repository, which has the SQL file of the one-table setup
    * @param events events that a series of ten in a call writes in a run; there are as many calls in
    *     a series of one
    */
-  public WriterBenchmark(int events) throws SQLException {
+  public WriterBenchmark(Path root, int events) throws IOException, SQLException {
     transactions = Math.max(SLICES, events / 10);
-    database = new WriterDatabase();
+    database = new WriterDatabase(root);
     template = new TemplateSend(database);
     Call transientRows = writer(OutboxMode.TRANSIENT, "outbox");
     Call retained = writer(OutboxMode.RETAINED, WriterDatabase.RETAINED);
@@ -59,6 +62,7 @@ public final class WriterBenchmark implements Benchmark {
     ours =
         List.of(
             series("transient_1", 1, transientRows),
+            oneTable("one_table_1"),
             series("copying_1", 1, copying),
             series("template_1", 1, template),
             series("transient_10", 10, transientRows),
@@ -93,6 +97,12 @@ public final class WriterBenchmark implements Benchmark {
     return new Series(name, batch, false, call, database.connect(), database);
   }
 
+  /** One event in a call, with the writer's option and the table of the one-table setup. */
+  private Series oneTable(String name) throws SQLException {
+    OutboxWriter writer = OutboxWriter.builder().oneTable().build();
+    return new Series(name, 1, false, writer::appendAll, database.connectToOneTable(), database);
+  }
+
   /** What a service sees: the event among other statements, over a network, with a flush. */
   private Series order(String name, Call event) throws SQLException {
     return new Series(name, 1, true, new Order(event), database.connectFromAfar(), database);
@@ -116,6 +126,8 @@ public final class WriterBenchmark implements Benchmark {
                 cost("transient", "handwritten", "_1").withBar(1.8),
                 cost("transient", "handwritten", "_1_cpu").withBar(2.0),
                 cost("wal_message", "handwritten", "_1_cpu").withBar(1.35),
+                cost("one_table", "handwritten", "_1"),
+                cost("one_table", "handwritten", "_1_cpu").withBar(1.1),
                 cost("transient", "plain_insert", "_1"),
                 cost("transient", "plain_insert", "_1_cpu"),
                 amongOurs("copying_vs_transient_1", "copying_1", "transient_1").withBar(1.5),
@@ -130,6 +142,7 @@ public final class WriterBenchmark implements Benchmark {
     lines.addAll(figures(Side.STOCK));
     lines.add(micros(Side.OURS, "transient_1_cpu"));
     lines.add(micros(Side.OURS, "wal_message_1_cpu"));
+    lines.add(micros(Side.OURS, "one_table_1_cpu"));
     lines.add(micros(Side.STOCK, "handwritten_1_cpu"));
     lines.add(micros(Side.STOCK, "plain_insert_1_cpu"));
     return lines;

@@ -1,5 +1,8 @@
 package org.outboxconnect.bench.writer;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -29,11 +32,18 @@ final class WriterDatabase implements AutoCloseable {
 
   private static final String SERVICE = "service";
 
+  /**
+   * The one-table setup has its own database, because it names its table and publication as the
+   * full installation does.
+   */
+  private static final String ONE_TABLE_DATABASE = "one_table";
+
   private final WorkFolder folder = WorkFolder.create();
   private final PostgresServer postgres;
   private final Connection admin;
 
-  WriterDatabase() throws SQLException {
+  WriterDatabase(Path root) throws IOException, SQLException {
+    String oneTableSql = Files.readString(root.resolve("schema/one-table/outbox.sql"));
     postgres =
         PostgresServer.builder()
             .setting("shared_buffers", "512MB") // holds all tables of a run
@@ -74,6 +84,8 @@ final class WriterDatabase implements AutoCloseable {
             .formatted(COPYING));
     // As a healthy connector does, which keeps the default outbox from copying.
     execute("SELECT outbox_beat() FROM set_config('outbox.healthy_age', '1 day', true)");
+    postgres.createDatabase(ONE_TABLE_DATABASE);
+    executeInOneTableDatabase(oneTableSql.replace("my_service", SERVICE));
   }
 
   /**
@@ -84,7 +96,12 @@ final class WriterDatabase implements AutoCloseable {
     return postgres.connect(SERVICE, SERVICE);
   }
 
-  /** The same over a network. */
+  /** The same, to the database of the one-table setup. */
+  Connection connectToOneTable() throws SQLException {
+    return DriverManager.getConnection(postgres.jdbcUrl(ONE_TABLE_DATABASE), SERVICE, SERVICE);
+  }
+
+  /** Connects as {@link #connect} does, over a network. */
   Connection connectFromAfar() throws SQLException {
     Properties login = new Properties();
     login.putAll(
@@ -100,6 +117,7 @@ final class WriterDatabase implements AutoCloseable {
         "TRUNCATE outbox, outbox_copies, %s, %s"
             .formatted(ADOPTED, String.join(", ", OTHER_OUTBOXES)));
     execute("TRUNCATE %s, %s".formatted(HANDWRITTEN, INSERT_ONLY));
+    executeInOneTableDatabase("TRUNCATE outbox");
     execute("CHECKPOINT");
     // As a connector does all the time. The writer remembers its look at a slot only if it is read.
     execute("SELECT outbox_write('Order', '1', 'OrderPlaced', '{}')");
@@ -123,8 +141,18 @@ final class WriterDatabase implements AutoCloseable {
     }
   }
 
+  private void executeInOneTableDatabase(String sql) throws SQLException {
+    try (Connection superuser = postgres.dataSource(ONE_TABLE_DATABASE).getConnection()) {
+      execute(superuser, sql);
+    }
+  }
+
   private void execute(String sql) throws SQLException {
-    try (Statement statement = admin.createStatement()) {
+    execute(admin, sql);
+  }
+
+  private static void execute(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false); // braces are JSON
       statement.execute(sql);
     }

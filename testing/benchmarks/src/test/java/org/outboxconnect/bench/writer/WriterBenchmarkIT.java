@@ -2,6 +2,7 @@ package org.outboxconnect.bench.writer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -16,9 +17,11 @@ import org.outboxconnect.bench.pairing.Side;
 @Tag("soak")
 class WriterBenchmarkIT {
 
+  private static final Path ROOT = Path.of(System.getProperty("outbox.root"));
+
   @Test
   void should_fill_every_line_of_the_report_when_each_side_has_run() throws Exception {
-    try (WriterBenchmark benchmark = new WriterBenchmark(500)) {
+    try (WriterBenchmark benchmark = new WriterBenchmark(ROOT, 500)) {
       Report report =
           new Report(
               benchmark.report(),
@@ -31,6 +34,7 @@ class WriterBenchmarkIT {
           .allMatch(line -> line.matches("(RATIO|FIGURE) [a-z0-9_]+ .*"))
           .doesNotHaveDuplicates();
       assertThat(wal(report, "transient_10")).isBetween(400.0, 2000.0);
+      assertThat(wal(report, "one_table_1")).isBetween(400.0, 2000.0);
       assertThat(wal(report, "wal_message_10")).isLessThan(wal(report, "insert_10"));
     }
   }
