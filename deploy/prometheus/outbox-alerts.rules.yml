@@ -162,7 +162,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} is invalidated'
-          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. Run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+          description: 'PostgreSQL removed WAL that the slot needed, or invalidated it for another reason. In the one-table setup, follow docs/guides/one-table.md#after-a-lost-slot. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
           runbook_url: docs/runbooks/OutboxSlotLost.md
       - alert: OutboxSlotUnreserved
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_wal_status", outbox_slot_wal_status="unreserved"}) == 1
@@ -177,7 +177,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Delivery has stopped: slot {{ $labels.slot }} on {{ $labels.server }} does not exist'
-          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. Run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
+          description: 'The slot was dropped, or did not survive a failover, restore or upgrade. In the one-table setup, follow docs/guides/one-table.md#after-a-lost-slot. In a full installation, run outboxctl recover, which reports how many safety copies it restores. Write events again only if it reports a possible gap.'
           runbook_url: docs/runbooks/OutboxSlotMissing.md
       - alert: OutboxSlotGap
         expr: subject:outbox_finding_severity:held{finding="gap"} == 3

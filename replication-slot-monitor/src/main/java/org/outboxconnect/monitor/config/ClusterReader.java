@@ -36,7 +36,8 @@ final class ClusterReader {
             "connectors",
             "The connectors to monitor. By default, those whose `database.hostname`,"
                 + " `database.port` and `database.dbname` equal a server's `url`. A connector with"
-                + " placeholders such as `${env:...}` in those settings must be listed.",
+                + " placeholders such as `${env:...}` in those settings must be listed,"
+                + " except in the one-table setup.",
             connector -> connector(connector, servers),
             "name",
             Connector::name);

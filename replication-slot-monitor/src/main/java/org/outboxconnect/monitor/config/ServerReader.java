@@ -94,7 +94,7 @@ final class ServerReader {
             ValueSyntax.oneOf(List.of(OutboxMode.values())),
             "transient",
             "`transient`, `retained` and `wal-message` are write modes that CDC relays. `polling`"
-                + " uses no slot.");
+                + " uses no slot. `one-table` is the one-table setup, in either write mode.");
     String slot =
         section.optional(
             "slot", ValueSyntax.SLOT, "The relay's slot. Required unless `mode` is `polling`.");

@@ -23,6 +23,7 @@ import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
+import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.status.ConnectorStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
@@ -44,6 +45,7 @@ final class ClusterWatch implements AutoCloseable {
   private final @Nullable TaskRestarter restarter;
   private final Map<String, Future<?>> pendingByServer = new HashMap<>();
   private final Map<String, Result> results = new ConcurrentHashMap<>();
+  private final OffsetMatches matches;
   private volatile Discovery watched;
   private volatile String worker = "";
 
@@ -73,11 +75,17 @@ final class ClusterWatch implements AutoCloseable {
         Executors.newSingleThreadExecutor(
             new SmallThreads("outbox-monitor-connect-" + config.name()));
     this.probe = new ConnectorProbe(rest);
+    this.matches = new OffsetMatches(probe);
     this.restarter = restart == null ? null : new TaskRestarter(restart, rest);
     this.watched =
         config.discoverFor().isEmpty()
             ? new Discovery(config.connectors(), null, false)
             : Discovery.failed(Reason.NOT_APPLICABLE, NOT_POLLED);
+  }
+
+  /** Provides the slots with which the next poll of a server compares the connectors' offsets. */
+  void compareWith(String server, ServerSample sample) {
+    matches.see(server, sample);
   }
 
   /** Starts polling a server's connectors, unless such a poll is in flight. */
@@ -92,7 +100,7 @@ final class ClusterWatch implements AutoCloseable {
           submit(
               () -> {
                 if (discovers) {
-                  discover();
+                  discover(server);
                 }
                 connectors(server).forEach(this::read);
               });
@@ -105,13 +113,16 @@ final class ClusterWatch implements AutoCloseable {
     return watched.connectors().stream().filter(connector -> connector.server().equals(server));
   }
 
-  private void discover() {
+  private void discover(String server) {
     Reading<Json> listing = guarded(() -> probe.listing(TimeLeft.of(ConnectorProbe.TIMEOUT)));
     if (listing.value().isEmpty()) {
       probe.expireListing();
     }
     Reading<?> before = watched.problem();
-    Discovery found = Discovery.of(listing, config);
+    Discovery found = Discovery.of(listing, config, matches);
+    if (matches.search(server, listing.value().orElse(Json.EMPTY), found.connectors())) {
+      found = Discovery.of(listing, config, matches);
+    }
     worker = probe.url();
     // Deleted connectors stay until others replace them, so that the advice has their names.
     if (!found.foundNone() || watched.connectors().isEmpty()) {

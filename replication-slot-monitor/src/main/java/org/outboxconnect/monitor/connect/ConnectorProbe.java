@@ -55,9 +55,7 @@ final class ConnectorProbe {
     Json status = response.value().orElseThrow();
     ConnectorSettings settings = settings(connector);
     Optional<Lsn> committed =
-        fresh.isPresent() && settings.confirmsByOffsets()
-            ? get(path(connector) + "/offsets", time).value().flatMap(settings::committed)
-            : Optional.empty();
+        fresh.isPresent() ? committed(connector, settings, time) : Optional.empty();
     return Reading.known(
         new ConnectSample(
             connector,
@@ -68,6 +66,13 @@ final class ConnectorProbe {
             settings.capture(),
             rest.url(),
             cause(status)));
+  }
+
+  /** The LSN up to which the connector may confirm its slot; empty if unknown. */
+  Optional<Lsn> committed(String connector, ConnectorSettings settings, TimeLeft time) {
+    return settings.confirmsByOffsets()
+        ? get(path(connector) + "/offsets", time).value().flatMap(settings::committed)
+        : Optional.empty();
   }
 
   /** Whether a new listing lacks the connector. HTTP 404 alone can also mean a wrong URL. */

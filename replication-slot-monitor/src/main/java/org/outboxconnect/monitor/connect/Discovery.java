@@ -22,7 +22,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 /**
  * The connectors that a cluster's listing attributes to the monitored databases. Only an equal
  * host, port and database count: on a shared cluster, other services use the same slot names and
- * the same placeholders.
+ * the same placeholders. The connector of a one-table setup can also be identified by its offset.
  *
  * @param connectors those that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
@@ -39,7 +39,7 @@ record Discovery(
     return new Discovery(List.of(), new Reading.Unknown<>(reason, detail), false);
   }
 
-  static Discovery of(Reading<Json> response, ConnectClusterConfig cluster) {
+  static Discovery of(Reading<Json> response, ConnectClusterConfig cluster, OffsetMatches matches) {
     if (response instanceof Reading.Unknown<Json> unknown) {
       return failed(unknown.reason(), "cannot list the connectors: " + unknown.detail());
     }
@@ -62,7 +62,9 @@ record Discovery(
             || (slot != null && !server.slots().selects(slot))) {
           continue;
         }
-        if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
+        if (matches.contains(server.name(), name, settings)) {
+          found.putIfAbsent(name, new Connector(name, server.name(), null));
+        } else if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
           otherAddress.add(name); // another server, or another name of this one
         } else if (ConnectorModel.isReference(
                 settings.host() + settings.port() + settings.database())

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 
@@ -37,6 +38,12 @@ public final class SlotConnectors {
     for (ClusterWatch cluster : clusters) {
       Future<?> unused = cluster.poll(server);
     }
+  }
+
+  /** Like {@link #read()}, and also identifies connectors by the slots of the newest sample. */
+  public Map<String, ConnectSample> read(ServerSample sample) {
+    clusters.forEach(cluster -> cluster.compareWith(server, sample));
+    return read();
   }
 
   /**

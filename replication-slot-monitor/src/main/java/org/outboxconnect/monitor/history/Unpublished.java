@@ -34,7 +34,7 @@ public final class Unpublished {
     Optional<Duration> kept = outbox.kept().map(WaitingRows::oldest);
     Optional<Duration> behind = behindSlot(outbox, slot);
     return switch (outbox.watch().mode()) {
-      case POLLING -> behind;
+      case POLLING, ONE_TABLE -> behind;
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());
@@ -68,7 +68,7 @@ public final class Unpublished {
     }
     return switch (outbox.watch().mode()) {
       case RETAINED, POLLING -> outbox.waiting().value().map(WaitingRows::oldest);
-      case TRANSIENT ->
+      case TRANSIENT, ONE_TABLE ->
           slot == null || outbox.statistics().value().isEmpty()
               ? Optional.empty()
               : Optional.of(slot.inflow());

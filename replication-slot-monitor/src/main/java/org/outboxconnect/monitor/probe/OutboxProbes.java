@@ -79,6 +79,7 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
           case POLLING, TRANSIENT, WAL_MESSAGE -> table.unmarked(session, status);
           case RETAINED, CDC ->
               behindSlot(outbox, Optional.ofNullable(status).map(RelayStatus::relayDelay));
+          case ONE_TABLE -> OutboxSample.ROWS_NOT_READ;
         },
         status);
   }

@@ -14,7 +14,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /** The probes of one outbox's table. */
-record OutboxTable(OutboxWatch outbox) {
+record OutboxTable(String schema, String table) {
 
   private static final String PRIVILEGES =
       "outbox_role('monitor'), or SELECT on created_at, published_at and position";
@@ -58,8 +58,8 @@ record OutboxTable(OutboxWatch outbox) {
   private static final GatedColumn HAS_TABLE =
       new GatedColumn("has_table", "bool", Map.of(0, BY_NAME, 150000, BY_NAME + BY_SCHEMA));
 
-  private static final String PUBLICATION =
-      "SELECT p.pubinsert, %s FROM pg_catalog.pg_publication AS p WHERE p.pubname = ?";
+  private static final String PUBLICATIONS =
+      "SELECT p.pubname, p.pubinsert, %s FROM pg_catalog.pg_publication AS p";
 
   /**
    * The subquery hides the limit from the planner, which then prefers the index's order. With a
@@ -73,19 +73,22 @@ record OutboxTable(OutboxWatch outbox) {
       WHERE age <= ?
       """;
 
+  OutboxTable(OutboxWatch outbox) {
+    this(outbox.schema(), outbox.table());
+  }
+
   /**
    * Its counters, partitions included. They come from shared memory and catalogs, so that an ACCESS
    * EXCLUSIVE lock on the table doesn't make the monitor wait.
    */
   OutboxStatistics statistics(Session session) throws SQLException {
-    return session.one(WITH + STATISTICS, this::counters, outbox.schema(), outbox.table());
+    return session.one(WITH + STATISTICS, this::counters, schema, table);
   }
 
   private OutboxStatistics counters(Row row) throws SQLException {
     if (row.number("tables") == 0) {
       throw new SQLException(
-          "Table [%s.%s] does not exist".formatted(outbox.schema(), outbox.table()),
-          SqlState.UNDEFINED_TABLE);
+          "Table [%s.%s] does not exist".formatted(schema, table), SqlState.UNDEFINED_TABLE);
     }
     return new OutboxStatistics(
         row.number("row_count"), row.number("dead"), row.number("inserted"), row.number("deleted"));
@@ -96,14 +99,23 @@ record OutboxTable(OutboxWatch outbox) {
    * pg_publication_tables has the same information, but opens the tables and so waits for locks.
    */
   Publication publication(Session session, String name) throws SQLException {
-    List<Publication> found =
-        session.list(
-            WITH + PUBLICATION.formatted(HAS_TABLE.on(session.version())),
-            row -> new Publication(name, true, row.flag("pubinsert"), row.flag("has_table")),
-            outbox.schema(),
-            outbox.table(),
-            name);
+    List<Publication> found = publications(session, " WHERE p.pubname = ?", schema, table, name);
     return found.isEmpty() ? new Publication(name, false, false, false) : found.get(0);
+  }
+
+  /** The same for every publication of the database. */
+  List<Publication> publications(Session session) throws SQLException {
+    return publications(session, "", schema, table);
+  }
+
+  private static List<Publication> publications(
+      Session session, String condition, Object... parameters) throws SQLException {
+    return session.list(
+        WITH + PUBLICATIONS.formatted(HAS_TABLE.on(session.version())) + condition,
+        row ->
+            new Publication(
+                row.text("pubname"), true, row.flag("pubinsert"), row.flag("has_table")),
+        parameters);
   }
 
   /**
@@ -149,7 +161,7 @@ record OutboxTable(OutboxWatch outbox) {
   }
 
   private String quotedName() {
-    return quoted(outbox.schema()) + "." + quoted(outbox.table());
+    return quoted(schema) + "." + quoted(table);
   }
 
   private static String quoted(String identifier) {

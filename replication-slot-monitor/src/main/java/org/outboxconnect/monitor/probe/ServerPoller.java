@@ -45,6 +45,7 @@ public final class ServerPoller implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(new SmallThreads("outbox-monitor-deadline"));
   private final WalDirectoryCache walDirectory;
   private final RegistryProbe registry = new RegistryProbe();
+  private final StandaloneTableProbe standalone = new StandaloneTableProbe();
   private final LostBackends lost = new LostBackends();
   private final StoreProbe store;
   private @Nullable Session session;
@@ -192,7 +193,9 @@ public final class ServerPoller implements AutoCloseable {
             current.ask(ServerProbes::statistics),
             current.ask(ServerProbes::archiver),
             walDirectory.reading(current, now));
-    Discovery discovery = registry.read(current, found.position().standby());
+    boolean standby = found.position().standby();
+    Discovery registered = registry.read(current, standby);
+    Discovery discovery = registered.with(standalone.read(current, registered, standby));
     List<OutboxSample> samples =
         new OutboxProbes(current, slot -> lag(slot, found, lags))
             .sample(outboxes, registry.outboxes());

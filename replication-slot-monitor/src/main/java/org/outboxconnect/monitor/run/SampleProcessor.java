@@ -37,6 +37,7 @@ final class SampleProcessor {
   private @Nullable Lsn head;
   private long writtenBytes;
   private final ReleasedEvents released = new ReleasedEvents();
+  private final OneTableOutboxes oneTable = new OneTableOutboxes();
 
   SampleProcessor(SlotSelection selection, Assessor assessor, ServerHistory history) {
     this.selection = selection;
@@ -56,10 +57,11 @@ final class SampleProcessor {
     return history;
   }
 
-  Result process(ServerSample sample, Duration took) {
-    if (!sample.isPostgres()) {
-      return process(sample, took, List.of(), Map.of());
+  Result process(ServerSample polled, Duration took) {
+    if (!polled.isPostgres()) {
+      return process(polled, took, List.of(), Map.of());
     }
+    ServerSample sample = oneTable.addTo(polled);
     Map<ServerHistory.Event, String> events = history.add(sample);
     count(sample.position().head(), events.containsKey(ServerHistory.Event.HISTORY_DROPPED));
     return process(sample, took, assessor.assess(sample, history), events);

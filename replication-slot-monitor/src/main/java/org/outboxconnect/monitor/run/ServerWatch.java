@@ -104,7 +104,7 @@ final class ServerWatch {
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
       // Offsets are read after the slot, so a slot that is ahead of them really is ahead.
-      ServerSample sample = known.found().withConnectors(connectors.read());
+      ServerSample sample = known.found().withConnectors(connectors.read(known.found()));
       SampleProcessor.Result result = processor.process(sample, took);
       connectors.judged(result.look().slots());
       succeeded(begin, result.look(), events(result));

@@ -28,11 +28,22 @@ public record Capture(Map<String, String> settings) {
           "message.prefix.include.list",
           "message.prefix.exclude.list",
           "skipped.operations",
-          "publication.name");
+          "publication.name",
+          "heartbeat.action.query");
 
   /** Copies the map. */
   public Capture {
     settings = Map.copyOf(settings);
+  }
+
+  /** The publication that the connector reads. */
+  public String publication() {
+    return new ConnectorModel(settings).setting("publication.name", "dbz_publication");
+  }
+
+  /** Whether the connector writes the heartbeat of {@code outbox-one-table.json}. */
+  public boolean hasOneTableHeartbeat() {
+    return settings.getOrDefault("heartbeat.action.query", "").contains("'outbox-heartbeat'");
   }
 
   /** The setting that keeps the events of an outbox from the connector, as {@code key=value}. */

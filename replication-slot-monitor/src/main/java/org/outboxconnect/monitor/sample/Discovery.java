@@ -12,12 +12,14 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * @param deadLetters one entry for each consumer that has any
  * @param elsewhere if it has no outbox or inbox, another database with a slot named like an
  *     outbox's
+ * @param standaloneTables the tables that can belong to a one-table setup
  */
 public record Discovery(
     boolean installed,
     Reading<Integer> outboxes,
     Reading<List<DeadLetters>> deadLetters,
-    @Nullable String elsewhere) {
+    @Nullable String elsewhere,
+    List<StandaloneTable> standaloneTables) {
 
   /** A database without an outbox or an inbox. */
   public static final Discovery NONE =
@@ -26,4 +28,23 @@ public record Discovery(
           Reading.unknown(Reason.NOT_APPLICABLE, "the database has no outbox"),
           Reading.unknown(Reason.NOT_APPLICABLE, "the database has no inbox"),
           null);
+
+  /** Copies. */
+  public Discovery {
+    standaloneTables = List.copyOf(standaloneTables);
+  }
+
+  /** Without tables of a one-table setup. */
+  public Discovery(
+      boolean installed,
+      Reading<Integer> outboxes,
+      Reading<List<DeadLetters>> deadLetters,
+      @Nullable String elsewhere) {
+    this(installed, outboxes, deadLetters, elsewhere, List.of());
+  }
+
+  /** A copy with these tables of a one-table setup. */
+  public Discovery with(List<StandaloneTable> tables) {
+    return new Discovery(installed, outboxes, deadLetters, elsewhere, tables);
+  }
 }

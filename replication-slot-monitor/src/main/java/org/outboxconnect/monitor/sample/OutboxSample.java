@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.sample;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
@@ -21,6 +22,10 @@ public record OutboxSample(
     Reading<WaitingRows> waiting,
     @Nullable RelayStatus status) {
 
+  /** The waiting rows of a one-table setup, whose table is never read. */
+  public static final Reading<WaitingRows> ROWS_NOT_READ =
+      Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the one-table setup marks no rows");
+
   /** An outbox that is not in {@code outbox_status}. */
   public OutboxSample(
       OutboxWatch watch,
@@ -28,6 +33,16 @@ public record OutboxSample(
       Reading<OutboxStatistics> statistics,
       Reading<WaitingRows> waiting) {
     this(watch, publication, statistics, waiting, null);
+  }
+
+  /** Whether it is the table of a one-table setup. */
+  public boolean isOneTable() {
+    return watch.mode() == OutboxMode.ONE_TABLE;
+  }
+
+  /** Whether its slots are expected even if {@code slots.expected} does not list them. */
+  public boolean needsItsSlots() {
+    return status != null || isOneTable();
   }
 
   /** The slot of each shard; empty under polling. */
@@ -60,7 +75,7 @@ public record OutboxSample(
       case TRANSIENT, WAL_MESSAGE ->
           status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);
-      case POLLING -> Optional.empty();
+      case POLLING, ONE_TABLE -> Optional.empty();
     };
   }
 }

@@ -114,6 +114,11 @@ public record ServerSample(
     return outboxes.stream().filter(outbox -> outbox.slots().contains(slot)).toList();
   }
 
+  /** Whether a slot relays the table of a one-table setup. */
+  public boolean isOneTableSlot(String slot) {
+    return outboxesOf(slot).stream().anyMatch(OutboxSample::isOneTable);
+  }
+
   /** Decoding statistics of a slot. */
   public Optional<SlotStatistics> statisticsOf(String slot) {
     return around.statistics().value().map(all -> all.get(slot));
@@ -122,6 +127,11 @@ public record ServerSample(
   /** The same sample with only these slots. */
   public ServerSample withSlots(List<SlotSample> kept) {
     return new ServerSample(takenAt, postgres, kept, around, outboxes, connectors, discovery);
+  }
+
+  /** The same sample with these outboxes. */
+  public ServerSample withOutboxes(List<OutboxSample> all) {
+    return new ServerSample(takenAt, postgres, slots, around, all, connectors, discovery);
   }
 
   /** A copy with the connectors' state from Kafka Connect. */

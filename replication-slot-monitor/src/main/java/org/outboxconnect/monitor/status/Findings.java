@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.outboxconnect.monitor.sample.DeadLetters;
 import org.outboxconnect.monitor.sample.Discovery;
+import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
 import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.FindingKind;
@@ -87,7 +88,9 @@ final class Findings {
         ? server.failedPolls() >= ServerStatus.STALE_INTERVALS
         : server.isStale(status.at(), status.pollInterval())) {
       String since = look == null ? null : Human.time(Duration.between(look.at(), status.at()));
-      add(subject, ServerRules.unreachable(since, server.failure()));
+      boolean isOneTable =
+          look != null && look.sample().outboxes().stream().anyMatch(OutboxSample::isOneTable);
+      add(subject, ServerRules.unreachable(since, server.failure(), isOneTable));
     }
     if (look == null) {
       return;

@@ -44,7 +44,7 @@ final class MissingConnectors {
   private void check(String server, Look look, OutboxStatus outbox) {
     OutboxSample sample = outbox.sample();
     RelayStatus relay = sample.status();
-    if (relay == null) {
+    if (!sample.needsItsSlots()) {
       return;
     }
     for (String slot : sample.slots()) {
@@ -55,7 +55,7 @@ final class MissingConnectors {
                     add(new Subject(server, Subject.Type.SLOT, "", slot), connector, look, outbox));
       }
     }
-    if (relay.isPolling() && relay.instances().isEmpty()) {
+    if (relay != null && relay.isPolling() && relay.instances().isEmpty()) {
       Subject subject =
           new Subject(server, Subject.Type.OUTBOX, sample.watch().schema(), sample.watch().table());
       absent(server, null).ifPresent(connector -> add(subject, connector, look, outbox));
@@ -94,7 +94,7 @@ final class MissingConnectors {
             ConnectorRules.missing(
                 name.equals(ConnectorStatus.UNIDENTIFIED) ? null : name,
                 Objects.requireNonNull(connector.absentAt()),
-                Objects.requireNonNull(outbox.sample().status()),
+                outbox.sample().status(),
                 look.commands()),
             null,
             subject.type() == Subject.Type.OUTBOX ? outbox : null));

@@ -10,6 +10,7 @@ import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.forecast.WalLoad;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.history.SlotHistory;
+import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.Expectations;
@@ -51,7 +52,7 @@ public record Assessor(
         Stream.concat(
                 expectations.slots().stream(),
                 sample.outboxes().stream()
-                    .filter(outbox -> outbox.status() != null)
+                    .filter(OutboxSample::needsItsSlots)
                     .flatMap(outbox -> outbox.slots().stream()))
             .distinct()
             .sorted()
@@ -143,6 +144,10 @@ public record Assessor(
                       + SlotRules.RESTORES_COPIES,
                   SlotRules.WRITE_ONLY_THE_GAP,
                   "After a failover, prepare the standby for the next one (docs/operations/failover.md)");
+    }
+    if (sample.isOneTableSlot(name)) {
+      judgement =
+          judgement.map(new OneTableAdvice(commands.of(sample.connectors().get(name)))::applyTo);
     }
     return new SlotAssessment(
         name, true, null, Absence.UNKNOWN, null, null, null, judgement.stream().toList());

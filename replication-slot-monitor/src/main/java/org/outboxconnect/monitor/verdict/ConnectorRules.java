@@ -52,18 +52,22 @@ public final class ConnectorRules {
    *
    * @param name null if unknown
    * @param worker the URL of Kafka Connect
+   * @param outbox null in the one-table setup
    */
   public static Diagnosis missing(
-      @Nullable String name, String worker, RelayStatus outbox, Commands commands) {
+      @Nullable String name, String worker, @Nullable RelayStatus outbox, Commands commands) {
     return Diagnosis.of(
         FindingKind.CONNECTOR_MISSING,
         Severity.WARNING,
         "Events are not being published: nothing reads the outbox, and Kafka Connect has no connector "
             + (name == null ? "for this database" : "[" + name + "]"),
-        outbox.home().isEmpty()
-            ? "Create the connector again (docs/guides/connectors.md)"
-            : "Create the connector again; it continues with the waiting events. Add the options that it had, such as --topic-pattern, --preset and --set: "
-                + commands.install(outbox, name, worker),
+        outbox == null
+            ? "Create the connector again from your copy of %s; it continues with the waiting events"
+                .formatted(OneTableAdvice.PRESET)
+            : outbox.home().isEmpty()
+                ? "Create the connector again (docs/guides/connectors.md)"
+                : "Create the connector again; it continues with the waiting events. Add the options that it had, such as --topic-pattern, --preset and --set: "
+                    + commands.install(outbox, name, worker),
         "If Strimzi or a pipeline deploys the connector, deploy it there instead");
   }
 

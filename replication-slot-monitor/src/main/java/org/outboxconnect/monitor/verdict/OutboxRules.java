@@ -135,12 +135,15 @@ public record OutboxRules(
                             .thenComparing(Delay::time)));
   }
 
-  /** Without heartbeats: how long a slot with unconfirmed WAL has had no connector. */
+  /**
+   * Without heartbeats: how long a slot with unconfirmed WAL has had no connector. In the one-table
+   * setup the lag does not matter, because one event can be too small to count as lag.
+   */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
         ? Optional.empty()
         : slots.stream()
-            .filter(slot -> !Duration.ZERO.equals(slot.lag()))
+            .filter(slot -> outbox.isOneTable() || !Duration.ZERO.equals(slot.lag()))
             .flatMap(slot -> Stream.ofNullable(slot.absence().inactive()))
             .max(Comparator.naturalOrder());
   }
@@ -222,6 +225,14 @@ public record OutboxRules(
     String cannotTell = "Cannot tell whether events are waiting: ";
     if (outbox.progress().isPresent()) {
       return Optional.empty();
+    }
+    if (outbox.isOneTable()) {
+      return when(
+          estimate == null,
+          STATUS_UNKNOWN,
+          Severity.INFO,
+          cannotTell + "the slot or the table is missing",
+          "Check that both exist. To replace the slot, follow " + OneTableAdvice.NEW_SLOT);
     }
     if (estimate == null && outbox.waiting().hasFailed()) {
       return Optional.of(

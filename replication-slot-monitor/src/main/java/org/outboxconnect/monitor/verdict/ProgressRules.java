@@ -11,6 +11,9 @@ import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 /** Why a slot that is being read retains WAL, and the verdicts of a healthy slot. */
 final class ProgressRules {
 
+  static final String CREATE_SLOTS_FIRST =
+      "Create slots with schema/admin/3_slot.sql before the first write";
+
   private static final String END_TRANSACTION =
       "Let it commit or roll back; a prepared transaction needs COMMIT PREPARED or ROLLBACK PREPARED";
   private static final String TERMINATE =
@@ -54,10 +57,7 @@ final class ProgressRules {
                     .because(
                         "The connector cannot start: the creation of its slot waits for the transaction of %s"
                             .formatted(OldestTransaction.named(oldest)))
-                    .doing(
-                        END_TRANSACTION,
-                        TERMINATE,
-                        "Create slots with schema/admin/3_slot.sql before the first write"));
+                    .doing(END_TRANSACTION, TERMINATE, CREATE_SLOTS_FIRST));
   }
 
   /**

@@ -31,6 +31,12 @@ public final class ServerRules {
    * @param since the time since the last successful one; null if there was none
    */
   public static Diagnosis unreachable(@Nullable String since, @Nullable Reading<?> failure) {
+    return unreachable(since, failure, false);
+  }
+
+  /** The same for a server that is known to have a one-table setup, or not. */
+  public static Diagnosis unreachable(
+      @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
     if (failure instanceof Reading.Unknown<?> unknown
         && unknown.reason() == Reading.Reason.NOT_REPLICATING) {
       // The same kind, because it pages, and holds the findings that cannot be confirmed now.
@@ -50,7 +56,9 @@ public final class ServerRules {
                 failure == null ? "no response" : failure.explanation()),
         "Check that the database is reachable from the monitor's host",
         "Check the monitor's URL, password and CA certificate",
-        "Until then, check its outboxes with `outboxctl status`, giving the primary as --url");
+        isOneTable
+            ? "Until then, check the connector's state in Kafka Connect"
+            : "Until then, check its outboxes with `outboxctl status`, giving the primary as --url");
   }
 
   /**

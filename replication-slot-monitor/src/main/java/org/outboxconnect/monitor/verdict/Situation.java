@@ -12,6 +12,7 @@ import org.outboxconnect.monitor.forecast.Headroom;
 import org.outboxconnect.monitor.history.SlotHistory;
 import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.history.Unpublished;
+import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.RelayStatus;
@@ -70,14 +71,27 @@ record Situation(
     return value != null && value > bytes;
   }
 
-  /** The configuration names the slot, or a registered outbox uses it. */
+  /** The configuration names the slot, or a registered or one-table outbox uses it. */
   boolean isExpected() {
     return expectations.slots().contains(slot.name())
-        || outboxes().stream().anyMatch(outbox -> outbox.status() != null);
+        || outboxes().stream().anyMatch(OutboxSample::needsItsSlots);
   }
 
   List<OutboxSample> outboxes() {
     return server.outboxesOf(slot.name());
+  }
+
+  boolean isOneTable() {
+    return server.isOneTableSlot(slot.name());
+  }
+
+  /** The connector writes heartbeats that only the WAL contains, so it should keep confirming. */
+  boolean hasOneTableHeartbeats() {
+    return isOneTable()
+        && connector()
+            .map(ConnectSample::capture)
+            .filter(Capture::hasOneTableHeartbeat)
+            .isPresent();
   }
 
   boolean isLogical() {

@@ -82,6 +82,7 @@ final class StallRules {
         || !(reached(now.inactive(), now.limits().inactiveWarning())
             || contradicted
             || now.isLate()
+            || (now.isOneTable() && reached(now.inactive(), now.limits().waitingWarning()))
             || isAbandoned(now))) {
       return Optional.empty();
     }
@@ -216,7 +217,9 @@ final class StallRules {
         || !now.isDecoded()
         || !now.isBehind(ServerHistory.RESIDUE_BYTES)
         || !now.isUnconfirmed()
-        || !(now.waitsFor(now.limits().confirmFlat()) || now.hasHeartbeats())) {
+        || !(now.waitsFor(now.limits().confirmFlat())
+            || now.hasHeartbeats()
+            || now.hasOneTableHeartbeats())) {
       return Optional.empty();
     }
     return now.draft(FindingKind.COMMIT_BLOCKED, Severity.CRITICAL)

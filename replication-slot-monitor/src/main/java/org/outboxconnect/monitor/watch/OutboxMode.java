@@ -11,5 +11,10 @@ public enum OutboxMode {
   /** Rows stay, a polling relay marks them; there is no slot. */
   POLLING,
   /** A slot relays the events, in any write mode. Discovered outboxes have this mode. */
-  CDC
+  CDC,
+  /**
+   * The one-table setup: Debezium's connector reads a table without the outbox schema. No row is
+   * ever marked as published, so rows do not show whether events are waiting.
+   */
+  ONE_TABLE
 }

@@ -36,6 +36,7 @@ class ConfigReferencePageTest {
 
       `--connect` is optional. Without `--connector`, the monitor uses the connectors whose host, port and database
       equal the URL's. The presets use `${env:...}` placeholders for these, so name their connectors.
+      [The one-table setup](../operations/monitoring.md#in-the-one-table-setup) is an exception.
 
       ## Database URLs
 

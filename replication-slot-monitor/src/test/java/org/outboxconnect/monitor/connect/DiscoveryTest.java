@@ -7,7 +7,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -15,11 +17,16 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.TestClock;
 import org.outboxconnect.monitor.config.Arguments;
 import org.outboxconnect.monitor.config.ConfigLoader;
 import org.outboxconnect.monitor.config.MonitorConfig;
+import org.outboxconnect.monitor.sample.ConnectSample;
+import org.outboxconnect.monitor.sample.OutboxStatistics;
 import org.outboxconnect.monitor.sample.Reading.Reason;
+import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.monitor.sample.StandaloneTable;
 import org.outboxconnect.stack.process.Wait;
 
 /** Connectors that the configuration does not list, or lists without a slot. */
@@ -52,6 +59,45 @@ class DiscoveryTest {
     String config =
         "{\"connector.class\":\"%s\",\"database.hostname\":\"%s\",\"database.dbname\":\"%s\"}"
             .formatted(type, host, database);
+    deploy(name, config);
+  }
+
+  /** Adds the connector of a one-table setup, whose placeholders hide its database. */
+  private void deployOneTable(String name, long offset) {
+    deploy(
+        name,
+        """
+        {"connector.class": "PostgresConnector", "slot.name": "outbox", "topic.prefix": "outbox",
+         "database.hostname": "${env:HOST}", "database.dbname": "${env:NAME}",
+         "heartbeat.action.query": "SELECT pg_logical_emit_message(true, 'outbox-heartbeat', '')"}
+        """);
+    worker.answer(
+        "/connectors/" + name + "/offsets",
+        200,
+        "{\"offsets\":[{\"partition\":{\"server\":\"outbox\"},\"offset\":{\"lsn_commit\":%d}}]}"
+            .formatted(offset));
+  }
+
+  /** A one-table setup whose slot has confirmed LSN 1000, with the end of WAL at 2000. */
+  private static ServerSample oneTableSample() {
+    Look look = new Look();
+    look.confirmed = 1_000L;
+    look.head = 2_000;
+    ServerSample seen = look.sample();
+    StandaloneTable table =
+        new StandaloneTable(
+            "app", "public", "outbox", new OutboxStatistics(0, 0, 0, 0), List.of(), Set.of());
+    return new ServerSample(
+        seen.takenAt(),
+        seen.postgres(),
+        seen.slots(),
+        seen.around(),
+        List.of(),
+        Map.of(),
+        seen.discovery().with(List.of(table)));
+  }
+
+  private void deploy(String name, String config) {
     configs.put(name, "\"%s\":{\"info\":{\"config\":%s}}".formatted(name, config));
     worker.answer("/connectors", 200, "{" + String.join(",", configs.values()) + "}");
     worker.answer("/connectors/" + name + "/config", 200, config);
@@ -107,6 +153,28 @@ class DiscoveryTest {
     assertThat(watch().read()).isEmpty();
     assertThat(statuses()).containsExactly(UNIDENTIFIED + ":null");
     assertThat(clusters.statuses().get(0).sample().toString()).contains("--connector");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000,999,first", "2001,2000,second", "999,2001,", "1000,1500,"})
+  void should_identify_a_one_table_connector_if_only_its_offset_fits_the_slot(
+      long first, long second, String expected) {
+    deployOneTable("first", first);
+    deployOneTable("second", second);
+    SlotConnectors connectors = watch();
+
+    Wait.require(
+        "both offsets to be compared",
+        GENEROUS,
+        () -> {
+          connectors.read(oneTableSample());
+          return worker.requests().contains("GET /connectors/first/offsets")
+              && worker.requests().contains("GET /connectors/second/offsets");
+        });
+
+    assertThat(connectors.read().values())
+        .extracting(ConnectSample::connector)
+        .containsExactlyElementsOf(Stream.ofNullable(expected).toList());
   }
 
   @Test

@@ -29,24 +29,20 @@ final class Prometheus implements AutoCloseable {
   private final HttpClient client = HttpClient.newHttpClient();
   private final List<ChildProcess> processes = new ArrayList<>();
 
+  /** Prometheus alone, which evaluates the rules and notifies nobody. */
+  Prometheus(WorkFolder work, MonitorProgram monitor) throws IOException {
+    startPrometheus(work, monitor, "");
+  }
+
   Prometheus(WorkFolder work, MonitorProgram monitor, Receiver notifications) throws IOException {
-    Path folder = work.folder("prometheus");
     String alertmanager = "127.0.0.1:" + FreePorts.next();
     String routes = Files.readString(DEPLOY.resolve("alertmanager/alertmanager.yml"));
     if (!routes.contains(EXAMPLE_RECEIVER)) {
       throw new IllegalStateException("alertmanager.yml no longer posts to " + EXAMPLE_RECEIVER);
     }
     Files.writeString(
-        folder.resolve("alertmanager.yml"), routes.replace(EXAMPLE_RECEIVER, notifications.url()));
-    Files.writeString(
-        folder.resolve("prometheus.yml"),
-        """
-        global: {scrape_interval: 15s, evaluation_interval: 15s}
-        rule_files: ['%s']
-        alerting: {alertmanagers: [{static_configs: [{targets: ['%s']}]}]}
-        scrape_configs: [{job_name: outbox-monitor, static_configs: [{targets: ['%s']}]}]
-        """
-            .formatted(DEPLOY.resolve("prometheus/*.rules.yml"), alertmanager, monitor.address()));
+        work.folder("prometheus").resolve("alertmanager.yml"),
+        routes.replace(EXAMPLE_RECEIVER, notifications.url()));
     start(
         work,
         "prometheus-alertmanager",
@@ -54,6 +50,24 @@ final class Prometheus implements AutoCloseable {
         "--storage.path=alerts",
         "--web.listen-address=" + alertmanager,
         "--cluster.listen-address=");
+    startPrometheus(
+        work,
+        monitor,
+        "alerting: {alertmanagers: [{static_configs: [{targets: ['%s']}]}]}"
+            .formatted(alertmanager));
+  }
+
+  private void startPrometheus(WorkFolder work, MonitorProgram monitor, String alerting)
+      throws IOException {
+    Files.writeString(
+        work.folder("prometheus").resolve("prometheus.yml"),
+        """
+        global: {scrape_interval: 15s, evaluation_interval: 15s}
+        rule_files: ['%s']
+        %s
+        scrape_configs: [{job_name: outbox-monitor, static_configs: [{targets: ['%s']}]}]
+        """
+            .formatted(DEPLOY.resolve("prometheus/*.rules.yml"), alerting, monitor.address()));
     start(
         work,
         "prometheus",

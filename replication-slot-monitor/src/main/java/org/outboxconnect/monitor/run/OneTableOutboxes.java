@@ -1,0 +1,116 @@
+package org.outboxconnect.monitor.run;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.monitor.sample.Capture;
+import org.outboxconnect.monitor.sample.ConnectSample;
+import org.outboxconnect.monitor.sample.OutboxSample;
+import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.monitor.sample.SlotSample;
+import org.outboxconnect.monitor.sample.StandaloneTable;
+import org.outboxconnect.monitor.watch.OutboxWatch;
+
+/**
+ * Finds the slot of each table of a one-table setup, which has no registry. It remembers a slot, so
+ * that dropping the slot or its publication raises an alert. Not thread-safe.
+ */
+final class OneTableOutboxes {
+  private List<OutboxWatch> previous = List.of();
+
+  /** Adds the one-table outboxes to a sample that already has its connectors. */
+  ServerSample addTo(ServerSample sample) {
+    List<OutboxSample> all = new ArrayList<>(sample.outboxes());
+    all.removeIf(outbox -> outbox.isOneTable() && mayBeAdopted(outbox, sample));
+    List<OutboxWatch> found = new ArrayList<>();
+    for (StandaloneTable table : sample.discovery().standaloneTables()) {
+      if (all.stream().anyMatch(configured -> table.isTableOf(configured.watch()))) {
+        continue;
+      }
+      Optional<OutboxSample> known =
+          fromConnector(table, sample)
+              .or(() -> fromSlotName(table, sample))
+              .or(() -> remembered(table));
+      known.ifPresent(outbox -> found.add(outbox.watch()));
+      known
+          .or(() -> withoutAnySlot(table, sample))
+          .filter(outbox -> !isSlotOfOtherDatabase(outbox, table, sample))
+          .ifPresent(all::add);
+    }
+    previous = found;
+    return sample.withOutboxes(all);
+  }
+
+  /** Whether a full installation has taken over a configured outbox's slot, or may have done so. */
+  private static boolean mayBeAdopted(OutboxSample configured, ServerSample sample) {
+    return (sample.discovery().installed() && sample.discovery().outboxes().hasFailed())
+        || sample.outboxesOf(slotOf(configured.watch())).stream()
+            .anyMatch(other -> other.status() != null);
+  }
+
+  /**
+   * The slot of a Debezium connector that reads the table's own publication. If there is only one
+   * table, the preset's heartbeat is enough, so that a missing publication is noticed.
+   */
+  private static Optional<OutboxSample> fromConnector(StandaloneTable table, ServerSample sample) {
+    boolean isOnlyTable = sample.discovery().standaloneTables().size() == 1;
+    for (Map.Entry<String, ConnectSample> entry : new TreeMap<>(sample.connectors()).entrySet()) {
+      Capture capture = entry.getValue().capture();
+      if (capture != null
+          && !ConnectorModel.isReference(capture.publication())
+          && (table.ownPublications().contains(capture.publication())
+              || (isOnlyTable && capture.hasOneTableHeartbeat()))) {
+        return Optional.of(table.relayedBy(entry.getKey(), capture.publication()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The slot that is named after the table's own publication, as in the preset. */
+  private static Optional<OutboxSample> fromSlotName(StandaloneTable table, ServerSample sample) {
+    return sample.slots().stream()
+        .filter(slot -> isIn(slot, table))
+        .map(SlotSample::name)
+        .filter(table.ownPublications()::contains)
+        .findFirst()
+        .map(name -> table.relayedBy(name, name));
+  }
+
+  private Optional<OutboxSample> remembered(StandaloneTable table) {
+    return previous.stream()
+        .filter(table::isTableOf)
+        .findFirst()
+        .map(watch -> table.relayedBy(slotOf(watch), Objects.requireNonNull(watch.publication())));
+  }
+
+  /**
+   * Nothing can read the table's publication if its database has no logical slot at all. The
+   * missing slot is reported under the publication's name, which is not remembered.
+   */
+  private static Optional<OutboxSample> withoutAnySlot(StandaloneTable table, ServerSample sample) {
+    return sample.slots().stream().anyMatch(slot -> isIn(slot, table))
+        ? Optional.empty()
+        : table.ownPublications().stream()
+            .sorted()
+            .findFirst()
+            .map(name -> table.relayedBy(name, name));
+  }
+
+  /** The names of slots are unique on the whole server. */
+  private static boolean isSlotOfOtherDatabase(
+      OutboxSample outbox, StandaloneTable table, ServerSample sample) {
+    return sample.slot(slotOf(outbox.watch())).filter(slot -> !isIn(slot, table)).isPresent();
+  }
+
+  private static boolean isIn(SlotSample slot, StandaloneTable table) {
+    return table.database().equals(slot.identity().database());
+  }
+
+  private static String slotOf(OutboxWatch watch) {
+    return Objects.requireNonNull(watch.slot());
+  }
+}

@@ -1,0 +1,49 @@
+package org.outboxconnect.monitor.sample;
+
+import java.util.List;
+import java.util.Set;
+import org.outboxconnect.monitor.watch.OutboxMode;
+import org.outboxconnect.monitor.watch.OutboxWatch;
+
+/**
+ * A table with the columns of the one-table setup, in a database without the outbox schema. The
+ * database does not record which slot relays it.
+ *
+ * @param database the database that contains it
+ * @param schema its schema, without quotes
+ * @param table its name, without quotes
+ * @param statistics what the server counts for it
+ * @param publications what each publication of the database publishes of it
+ * @param ownPublications the names of the publications that list this table and no other
+ */
+public record StandaloneTable(
+    String database,
+    String schema,
+    String table,
+    OutboxStatistics statistics,
+    List<Publication> publications,
+    Set<String> ownPublications) {
+  /** Copies. */
+  public StandaloneTable {
+    publications = List.copyOf(publications);
+    ownPublications = Set.copyOf(ownPublications);
+  }
+
+  /** Whether this is the table of an outbox. */
+  public boolean isTableOf(OutboxWatch outbox) {
+    return outbox.schema().equals(schema) && outbox.table().equals(table);
+  }
+
+  /** The table as an outbox that a slot relays through a publication. */
+  public OutboxSample relayedBy(String slot, String publication) {
+    return new OutboxSample(
+        new OutboxWatch(schema, table, OutboxMode.ONE_TABLE, slot, publication),
+        Reading.known(
+            publications.stream()
+                .filter(each -> each.name().equals(publication))
+                .findFirst()
+                .orElse(new Publication(publication, false, false, false))),
+        Reading.known(statistics),
+        OutboxSample.ROWS_NOT_READ);
+  }
+}
