@@ -98,11 +98,18 @@ final class OneTableUser extends PageReader {
     Wait.require(
         "the connector to stop",
         GENEROUS,
-        () -> stack.connect().rest().status("outbox").state().equals("STOPPED"));
+        () -> {
+          var status = stack.connect().rest().status("outbox");
+          return status.state().equals("STOPPED") && status.tasks().isEmpty();
+        });
 
     assertThat(paste("/offsets")).doesNotContain("error_code");
 
     delivers(writer, "after the lost slot");
+    String passed =
+        "SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '%s'"
+            .formatted(query("SELECT pg_current_wal_lsn()").get(0));
+    Wait.require("the new slot to advance", Duration.ofMinutes(3), () -> !query(passed).isEmpty());
   }
 
   private void invalidateTheSlot() throws SQLException {
