@@ -3,14 +3,18 @@ package org.outboxconnect.connect;
 import static org.outboxconnect.connect.internal.delivery.EventInspector.sizeOf;
 
 import java.util.Map;
+import java.util.OptionalInt;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.EventInspector;
+import org.outboxconnect.contract.internal.Utf8;
 import org.outboxconnect.relay.internal.engine.Message;
 import org.outboxconnect.relay.internal.engine.Outcomes;
+import org.outboxconnect.relay.internal.engine.Partition;
+import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
 /** The record of a polled event, with the receipt for its outcome. */
@@ -32,6 +36,22 @@ final class EventRecord extends SourceRecord {
         @Override
         public String topic(SourceRecord record) {
           return record.topic();
+        }
+
+        /** The engine suspends a partition by aggregate ID, so only that key is predicted. */
+        @Override
+        public OptionalInt partition(SourceRecord record, int partitions) {
+          String aggregateId = receiptOf(record).event().aggregateId();
+          Object key = record.key() instanceof byte[] bytes ? Utf8.decode(bytes) : record.key();
+          return record.kafkaPartition() == null && key != null && key.equals(aggregateId)
+              ? OptionalInt.of(Partition.of(aggregateId, partitions).index())
+              : OptionalInt.empty();
+        }
+
+        @Override
+        public String aggregate(SourceRecord record) {
+          Event event = receiptOf(record).event();
+          return event.aggregateType() + " " + event.aggregateId();
         }
 
         @Override

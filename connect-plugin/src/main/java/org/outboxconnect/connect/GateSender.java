@@ -4,14 +4,18 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.Delivery;
+import org.outboxconnect.connect.internal.delivery.TopicAccess;
 import org.outboxconnect.relay.internal.engine.Message;
+import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Sender;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.store.Event;
 
 /** Queues the engine's messages in a task's gate, from which the task returns them to Connect. */
@@ -29,15 +33,40 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // One answer for each topic, so that no message passes an earlier one.
-    Map<String, Optional<Refusal>> obstacles = new HashMap<>();
+    // One answer for each topic and refused aggregate, so that no message passes an earlier one.
+    Map<String, TopicAccess> topics = new HashMap<>();
+    Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());
     for (Message message : messages) {
-      obstacles
-          .computeIfAbsent(message.topic(), delivery::obstacleOf)
-          .ifPresentOrElse(message.receipt()::settle, () -> records.add(recordOf(message)));
+      SourceRecord record = recordOf(message);
+      TopicAccess topic = topics.computeIfAbsent(message.topic(), delivery::accessTo);
+      Refusal refusal =
+          switch (topic.access()) {
+            case EXISTS, UNKNOWN -> null;
+            case DENIED -> Refusal.ofTopic("TopicAuthorizationException");
+            case MISSING -> Refusal.ofTopic("it does not exist, and nothing creates it");
+            case UNAVAILABLE ->
+                refusedAggregates.computeIfAbsent(
+                    EventRecord.INSPECTOR.aggregate(record), any -> refusalOf(record, topic));
+          };
+      if (refusal == null) {
+        records.add(record);
+      } else {
+        message.receipt().settle(refusal);
+      }
     }
     delivery.gate().add(records);
+  }
+
+  /** Why a record cannot go to a topic with an unavailable partition; null if it can. */
+  private static @Nullable Refusal refusalOf(SourceRecord record, TopicAccess topic) {
+    if (topic.accessFor(record, EventRecord.INSPECTOR) != Access.UNAVAILABLE) {
+      return null;
+    }
+    OptionalInt index = EventRecord.INSPECTOR.partition(record, topic.partitions());
+    return Refusal.ofPartition(
+        "a partition has no leader, or too few in-sync replicas",
+        index.isPresent() ? new Partition(index.getAsInt(), topic.partitions()) : Partition.ALL);
   }
 
   private SourceRecord recordOf(Message message) {

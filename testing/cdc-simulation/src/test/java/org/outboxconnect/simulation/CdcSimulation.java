@@ -5,7 +5,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -16,7 +18,8 @@ import org.outboxconnect.simulation.Schedule.Action;
  * Runs the CDC relay's production classes on one thread, between a database, a worker and a broker
  * in memory. A seed fixes the setup and every step. {@link Ledger} checks the guarantees after each
  * step; when the faults stop, everything has to be delivered, and the tables have to be empty. An
- * operator then resolves only invalid events, and those without an automatic retry.
+ * operator then resolves only invalid events, and those without an automatic retry. Finally, a
+ * {@link DelayPhase} checks that one more fault delays only what it affects.
  */
 final class CdcSimulation {
 
@@ -72,6 +75,7 @@ final class CdcSimulation {
     server.retriesParkedEvents = schedule.chance(85);
     broker.hidesMinInSync = !isExactlyOnce && schedule.chance(30);
     broker.topicWithLowLimit = worker.hasMetrics && schedule.chance(10) ? "invoice" : null;
+    broker.changesKeys = schedule.chance(15);
     operator.chooseCopyAfter();
     addWork();
     if (seed % SLOT_LOSS_SEEDS == 0) {
@@ -93,11 +97,15 @@ final class CdcSimulation {
     settings.put("heartbeat.interval.ms", "1000");
     settings.put("retriable.restart.connector.wait.ms", "250");
     settings.put("exactly.once.support", isExactlyOnce ? "required" : "requested");
+    settings.put("key.converter", "org.apache.kafka.connect.storage.StringConverter");
+    settings.put("value.converter", "org.apache.kafka.connect.storage.StringConverter");
     settings.put("transforms", "message,guard,outbox");
     settings.put("transforms.message.type", "org.outboxconnect.smt.OutboxMessage");
     settings.put("transforms.guard.type", "org.outboxconnect.smt.OutboxGuard");
     settings.put("transforms.guard.on.violation", parks ? "park" : "fail");
     settings.put("transforms.guard.payload.max.bytes", Integer.toString(Event.GUARD_LIMIT));
+    settings.put("transforms.guard.topic.pattern", "${aggregate_type}");
+    settings.put("transforms.outbox.table.field.event.key", "aggregate_id");
     settings.put("transforms.outbox.type", "io.debezium.transforms.outbox.EventRouter");
     settings.put("transforms.outbox.route.by.field", "aggregate_type");
     settings.put("transforms.outbox.route.topic.replacement", "${routedByValue}");
@@ -175,6 +183,7 @@ final class CdcSimulation {
     inSomeSeeds(40, 2, () -> breakTopic(Access.DENIED));
     inSomeSeeds(30, 2, () -> breakTopic(Access.MISSING));
     inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
+    inSomeSeeds(40, 3, this::stallPartition);
     inSomeSeeds(15, 1, this::denyAllTopics);
     inSomeSeeds(30, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
     inSomeSeeds(
@@ -231,10 +240,26 @@ final class CdcSimulation {
     broker.set(topic, access);
   }
 
+  private void stallPartition() {
+    TopicPartition partition =
+        schedule.chance(25)
+            ? new TopicPartition(heartbeatTopic(), 0)
+            : new TopicPartition(
+                schedule.oneOf(Writers.AGGREGATE_TYPES),
+                schedule.between(0, MemoryBroker.PARTITIONS - 1));
+    MemoryBroker.Stall stall = schedule.oneOf(List.of(MemoryBroker.Stall.values()));
+    schedule.note("partition " + partition + " is " + stall);
+    broker.stall(partition, stall);
+  }
+
+  private String heartbeatTopic() {
+    return new ConnectorModel(config.given()).heartbeatTopic();
+  }
+
   private void denyAllTopics() {
     schedule.note("all topics are denied");
     Writers.AGGREGATE_TYPES.forEach(topic -> broker.set(topic, Access.DENIED));
-    broker.set(new ConnectorModel(config.given()).heartbeatTopic(), Access.DENIED);
+    broker.set(heartbeatTopic(), Access.DENIED);
   }
 
   private void repairTopics() {
@@ -304,6 +329,7 @@ final class CdcSimulation {
       }
       drain();
       ledger.checkGaps();
+      checkDelays();
       return ledger;
     } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(
@@ -322,6 +348,15 @@ final class CdcSimulation {
   private void drain() {
     schedule.note("the faults and the writers stop");
     repairTopics();
+    addOnlyHealthyWork();
+    // Kafka cannot end a transaction that has a record for an unavailable partition.
+    if (parks && !config.requiresExactlyOnce() && schedule.chance(20)) {
+      drainBesideUnavailableTopic();
+    }
+    runUntil(this::isDrained);
+  }
+
+  private void addOnlyHealthyWork() {
     actions.clear();
     actions.add(new Action(6, worker::runTaskThread));
     Stream.<Runnable>of(worker::transmit, worker::acknowledge)
@@ -335,16 +370,37 @@ final class CdcSimulation {
             this::recover,
             this::continueSpill)
         .forEach(work -> actions.add(new Action(1, work)));
-    // Kafka cannot end a transaction that has a record for an unavailable partition.
-    if (parks && !config.requiresExactlyOnce() && schedule.chance(20)) {
-      drainBesideUnavailableTopic();
+  }
+
+  private boolean isDrained() {
+    return server.slot() != null
+        && !server.hasSlotSkipped()
+        && server.tables().areDrained()
+        && ledger.outstanding().isEmpty();
+  }
+
+  private void checkDelays() {
+    List<Supplier<DelayPhase.Disruption>> disruptions = disruptions();
+    if (disruptions.isEmpty()) {
+      return;
     }
-    runUntil(
-        () ->
-            server.slot() != null
-                && !server.hasSlotSkipped()
-                && server.tables().areDrained()
-                && ledger.outstanding().isEmpty());
+    // These run between the calls of a poll. The phase itself schedules everything else.
+    actions.clear();
+    actions.add(new Action(1, worker::transmit));
+    actions.add(new Action(1, worker::acknowledge));
+    new DelayPhase(schedule, server, broker, worker, writers, ledger)
+        .run(schedule.oneOf(disruptions).get());
+    addOnlyHealthyWork();
+    runUntil(this::isDrained);
+  }
+
+  /** The faults that must not delay other events in this seed's setup. */
+  private List<Supplier<DelayPhase.Disruption>> disruptions() {
+    List<Supplier<DelayPhase.Disruption>> disruptions = new ArrayList<>();
+    if (!config.requiresExactlyOnce()) { // a transaction cannot end beside a stalled partition
+      disruptions.add(() -> new StalledPartition(schedule, broker, worker, heartbeatTopic()));
+    }
+    return disruptions;
   }
 
   private void drainBesideUnavailableTopic() {

@@ -1,5 +1,6 @@
 package org.outboxconnect.simulation;
 
+import java.util.List;
 import java.util.UUID;
 
 /** An event that a simulated service writes. */
@@ -20,7 +21,13 @@ record Event(String id, String aggregateType, String aggregateId, Mode mode, Pay
     /** The broker refuses it. It is larger than all accepted ones, so the task sends it alone. */
     OVER_TOPIC_LIMIT("x".repeat(100)),
     /** The task's own rules refuse it. */
-    OVER_GUARD_LIMIT("x".repeat(2 * GUARD_LIMIT));
+    OVER_GUARD_LIMIT("x".repeat(2 * GUARD_LIMIT)),
+    /** It is valid, and larger than the size that every topic is assumed to accept. */
+    LARGE("x".repeat(2_000));
+
+    /** A large event would make the one above the topic's limit unpredictable. */
+    static final List<Payload> BESIDE_LOW_LIMITS =
+        List.of(VALID, UNKNOWN_SCHEMA, FAILS_IN_CHAIN, OVER_TOPIC_LIMIT, OVER_GUARD_LIMIT);
 
     final String json;
 

@@ -235,6 +235,10 @@ final class Ledger {
     gaps.check(event -> undelivered.containsKey(event) && !discarded.contains(event));
   }
 
+  boolean isDelivered(Event event) {
+    return delivered.contains(event);
+  }
+
   int deliveredEvents() {
     return delivered.size();
   }

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
@@ -16,8 +17,8 @@ import org.outboxconnect.connect.internal.delivery.ProducerLink;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * A task's producer, and how Connect derives offsets from it. Each topic keeps its order, and an
- * acknowledgment arrives some time after its record. It goes on sending after a refusal.
+ * A task's producer, and how Connect derives offsets from it. Each partition keeps its order, and
+ * an acknowledgment arrives some time after its record. It goes on sending after a refusal.
  */
 final class MemoryProducer {
 
@@ -30,12 +31,14 @@ final class MemoryProducer {
 
   private static final class Sent {
     final SourceRecord record;
+    final TopicPartition partition;
     final String topic;
     State state = State.QUEUED;
 
-    Sent(SourceRecord record, String topic) {
+    Sent(SourceRecord record, TopicPartition partition) {
       this.record = record;
-      this.topic = topic;
+      this.partition = partition;
+      this.topic = partition.topic();
     }
   }
 
@@ -48,6 +51,9 @@ final class MemoryProducer {
   private final Deque<Sent> records = new ArrayDeque<>();
   private SimulatedTask task;
   private int splits;
+
+  /** How many unsent events fit the buffer. Heartbeats are too small to count. */
+  int capacity = Integer.MAX_VALUE;
 
   MemoryProducer(
       MemoryBroker broker,
@@ -76,12 +82,23 @@ final class MemoryProducer {
     return broker.is(topicOf(record), Access.MISSING);
   }
 
+  boolean isFull() {
+    return capacity < Integer.MAX_VALUE
+        && records.stream()
+                .filter(
+                    sent -> sent.state == State.QUEUED && !ChangeEvents.isHeartbeat(sent.record))
+                .count()
+            >= capacity;
+  }
+
   boolean isDenied(SourceRecord record) {
     return broker.is(topicOf(record), Access.DENIED);
   }
 
   void send(SourceRecord record) {
-    records.add(new Sent(record, inspector.topic(record)));
+    Object key =
+        ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "aggregate_id");
+    records.add(new Sent(record, broker.partitionOf(inspector.topic(record), (String) key)));
     schedule.note("send " + nameOf(record) + " with offset " + Position.of(record).commitLsn());
   }
 
@@ -93,6 +110,11 @@ final class MemoryProducer {
 
   boolean hasFailed() {
     return records.stream().anyMatch(sent -> sent.state == State.REFUSED);
+  }
+
+  boolean isStalled() {
+    return records.stream()
+        .anyMatch(sent -> sent.state == State.QUEUED && broker.isStalled(sent.partition));
   }
 
   boolean isEmpty() {
@@ -120,11 +142,9 @@ final class MemoryProducer {
     };
   }
 
-  /** Lets one topic's next record reach the broker. */
+  /** Lets one partition's next record reach the broker. */
   void transmit() {
-    nextOfAnyTopic(State.QUEUED)
-        .filter(sent -> !broker.is(sent.topic, Access.MISSING))
-        .filter(sent -> !broker.is(sent.topic, Access.UNAVAILABLE))
+    nextOfAnyPartition(sent -> sent.state == State.QUEUED && !broker.isStalled(sent.partition))
         .ifPresent(this::appendUnlessBatchIsTooLarge);
   }
 
@@ -132,7 +152,7 @@ final class MemoryProducer {
   private void appendUnlessBatchIsTooLarge(Sent first) {
     long batch =
         records.stream()
-            .filter(sent -> sent.state == State.QUEUED && sent.topic.equals(first.topic))
+            .filter(sent -> sent.state == State.QUEUED && sent.partition.equals(first.partition))
             .count();
     if (batch > 1 && first.topic.equals(broker.topicWithLowLimit)) {
       splits += 50;
@@ -159,7 +179,7 @@ final class MemoryProducer {
     boolean isUnpredictable =
         !(refusal.get() instanceof RecordTooLargeException)
             && !ChangeEvents.isHeartbeat(sent.record);
-    if (isUnpredictable && !isTransactional && !task.hasRecordAlone()) {
+    if (isUnpredictable && !isTransactional && !task.isAlone(sent.record)) {
       ledger.refusedUnexpectedly(inspector.eventId(sent.record));
     }
   }
@@ -173,7 +193,7 @@ final class MemoryProducer {
 
   void acknowledge() {
     if (!isTransactional) {
-      nextOfAnyTopic(State.APPENDED)
+      nextOfAnyPartition(sent -> sent.state == State.APPENDED)
           .ifPresent(
               sent -> {
                 sent.state = State.ACKNOWLEDGED;
@@ -183,17 +203,16 @@ final class MemoryProducer {
   }
 
   private void report(Sent sent) {
-    task.commitRecord(
-        sent.record, new RecordMetadata(new TopicPartition(sent.topic, 0), 0, 0, 0, 0, 0));
+    task.commitRecord(sent.record, new RecordMetadata(sent.partition, 0, 0, 0, 0, 0));
   }
 
-  private Optional<Sent> nextOfAnyTopic(State state) {
-    List<Sent> candidates = records.stream().filter(sent -> sent.state == state).toList();
+  private Optional<Sent> nextOfAnyPartition(Predicate<Sent> isCandidate) {
+    List<Sent> candidates = records.stream().filter(isCandidate).toList();
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
-    String topic = schedule.oneOf(candidates).topic;
-    return candidates.stream().filter(sent -> sent.topic.equals(topic)).findFirst();
+    TopicPartition partition = schedule.oneOf(candidates).partition;
+    return candidates.stream().filter(sent -> sent.partition.equals(partition)).findFirst();
   }
 
   /** The offset up to which every record is acknowledged, if that has advanced. */

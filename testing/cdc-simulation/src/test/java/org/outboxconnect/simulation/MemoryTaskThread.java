@@ -75,7 +75,7 @@ final class MemoryTaskThread {
       if (stage == Stage.IN_CHAIN && !leaveChain(task, link)) {
         return;
       } else if (stage == Stage.AWAITING_TOPIC) {
-        if (producer.isMissing(current)) {
+        if (producer.isMissing(current) || producer.isFull()) {
           return;
         }
         producer.send(current);

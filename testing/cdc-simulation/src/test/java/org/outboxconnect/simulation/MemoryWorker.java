@@ -51,6 +51,9 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   private record Delayed(long atNanos, Runnable work) {}
 
+  /** Connect waits this long for a task whose producer cannot flush. */
+  private static final long GRACEFUL_STOP_MILLIS = 5_000;
+
   final MemoryChain chain;
   final boolean hasMetrics;
 
@@ -75,6 +78,8 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private boolean interruptsNextBatch;
   private int callsInProgress;
   private int failures;
+  private int requestedRestarts;
+  private int bufferCapacity = Integer.MAX_VALUE;
 
   /**
    * @param disconnect ends the database connections of a task that is gone
@@ -144,6 +149,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
             new ChangeInspector(settings),
             surroundings.link,
             config.requiresExactlyOnce());
+    producer.capacity = bufferCapacity;
     thread = new MemoryTaskThread(habits, chain, producer, schedule);
     try {
       task =
@@ -256,6 +262,11 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   /** Runs the task's watchers, and delivers its requests. Time passes faster while it waits. */
   void watch() {
     schedule.blockFor(isFailed || (task != null && thread.hasBatch()) ? 1_000 : 200);
+    runWatchers();
+  }
+
+  /** The same without letting time pass. */
+  void runWatchers() {
     if (callsInProgress > 0) {
       return;
     } else if (task != null) {
@@ -297,10 +308,38 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   @Override
   public void restart(String request) {
+    requestedRestarts++;
     restartRequest = request;
     isFailed = false;
     schedule.note("request " + request);
+    if (task != null && producer.isStalled()) {
+      schedule.blockFor(GRACEFUL_STOP_MILLIS);
+    }
     stop("the connector restarts it");
+  }
+
+  int requestedRestarts() {
+    return requestedRestarts;
+  }
+
+  /** An operator restarts the connector, which then has no history. */
+  void restartConnector() {
+    restartRequest = "";
+    isFailed = false;
+    delayed.clear();
+    stop("an operator restarts the connector");
+  }
+
+  /** Makes a send wait while this many events are unsent. */
+  void limitBuffer(int events) {
+    bufferCapacity = events;
+    if (producer != null) {
+      producer.capacity = events;
+    }
+  }
+
+  boolean parks() {
+    return parks;
   }
 
   /** Ends the task in an orderly way. Its producer may still send some records. */

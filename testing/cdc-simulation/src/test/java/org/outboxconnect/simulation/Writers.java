@@ -79,12 +79,17 @@ final class Writers {
   }
 
   void commitValidEvent(String type) {
-    Event event =
-        new Event(++lastNumber, type, "new" + lastNumber, Event.Mode.RETAINED, Event.Payload.VALID);
+    var unused = commit(type, "new" + (lastNumber + 1), Event.Payload.VALID);
+  }
+
+  /** Commits one event in a transaction of its own. */
+  Event commit(String type, String key, Event.Payload payload) {
+    Event event = new Event(++lastNumber, type, key, Event.Mode.RETAINED, payload);
     MemoryServer.Transaction transaction = server.begin();
     transaction.write(event, server.slot() == null);
     ledger.committed(transaction.commit());
     schedule.note("commit " + event);
+    return event;
   }
 
   /** An old snapshot makes a writer copy needlessly. */
@@ -100,7 +105,7 @@ final class Writers {
   private Event next(String aggregateType, String aggregateId, Event.Mode mode) {
     Event.Payload payload =
         schedule.chance(badPercent)
-            ? schedule.oneOf(List.of(Event.Payload.values()))
+            ? schedule.oneOf(Event.Payload.BESIDE_LOW_LIMITS)
             : Event.Payload.VALID;
     return new Event(++lastNumber, aggregateType, aggregateId, mode, payload);
   }

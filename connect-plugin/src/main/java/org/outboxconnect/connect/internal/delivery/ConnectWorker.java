@@ -54,6 +54,11 @@ final class ConnectWorker {
     return link != null && link.isTransactional();
   }
 
+  /** The producer's settings, or Connect's defaults if the task cannot see them. */
+  ProducerLimits producerLimits() {
+    return link == null ? ProducerLimits.DEFAULTS : link.limits();
+  }
+
   void pollEnds(Batch result) {
     batch = result;
     if (link != null) {

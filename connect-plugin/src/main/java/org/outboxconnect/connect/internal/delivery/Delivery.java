@@ -17,7 +17,6 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 import org.outboxconnect.contract.internal.tracing.Scope;
-import org.outboxconnect.relay.internal.engine.Refusal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,7 +76,12 @@ public final class Delivery {
     History history = supervisor.history();
     this.gate =
         new SendGate(
-            inspector, history.windows(), quarantineTopics, tracksOutcomes, outside.ticker());
+            inspector,
+            new Neighbours(heartbeatTopic, knowsTopics()),
+            history.windows(),
+            quarantineTopics,
+            tracksOutcomes,
+            outside.ticker());
     this.topics = new TopicWatch(connector, outside, history, deliveries, gate::forgetAcceptedSize);
     this.stalls = new StallMeter(gate, inspector, topics, outside);
     this.sending = new Sending(gate, inspector, source, supervisor, deliveries, outside);
@@ -85,6 +89,13 @@ public final class Delivery {
     outside.timers().repeat(1, () -> supervisor.watch(stalls.measure()));
     outside.timers().repeat(TopicWatch.REFRESH_SECONDS, topics::refresh);
     outside.timers().repeat(REPORT_SECONDS, outside.feedback()::write);
+  }
+
+  /** Whether every record goes to its expected topic. A task that parks fails otherwise. */
+  private boolean knowsTopics() {
+    return source.resends()
+        ? connector.transforms().isEmpty()
+        : connector.parks() || connector.hasOnlyKnownSmts();
   }
 
   private boolean has(String key, String value) {
@@ -144,18 +155,9 @@ public final class Delivery {
     return outside.chain().mayPass(record);
   }
 
-  /** Why the polling relay must not send to a topic. */
-  public Optional<Refusal> obstacleOf(String topic) {
-    if (!resumes || !mayBeHeld(topic)) {
-      return Optional.empty();
-    }
-    return switch (topics.access(topic)) {
-      case DENIED -> Optional.of(Refusal.ofTopic("TopicAuthorizationException"));
-      case MISSING -> Optional.of(Refusal.ofTopic("it does not exist, and nothing creates it"));
-      case UNAVAILABLE ->
-          Optional.of(Refusal.ofTopic("a partition has no leader, or too few in-sync replicas"));
-      case EXISTS, UNKNOWN -> Optional.empty();
-    };
+  /** What the polling relay may send to a topic. */
+  public TopicAccess accessTo(String topic) {
+    return resumes && mayBeHeld(topic) ? topics.access(topic) : TopicAccess.UNKNOWN;
   }
 
   /**

@@ -2,6 +2,7 @@ package org.outboxconnect.connect.internal.delivery;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalInt;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
@@ -14,6 +15,15 @@ public interface EventInspector {
 
   /** The topic that the record is expected to go to. */
   String topic(SourceRecord record);
+
+  /**
+   * The partition that Kafka's default partitioner is expected to choose among so many. Empty if
+   * the record can go to any.
+   */
+  OptionalInt partition(SourceRecord record, int partitions);
+
+  /** A text that is equal for all events of an aggregate. */
+  String aggregate(SourceRecord record);
 
   /** Whether the record will have no key. */
   default boolean isKeyless(SourceRecord record) {

@@ -27,7 +27,8 @@ final class HistoryText {
   private static final Pattern START = Pattern.compile("history,(\\d{1,2})(?=,|$)");
   private static final Pattern SUSPECT = Pattern.compile("suspect-(\\w+)-(\\w+)");
   private static final Pattern NOTE =
-      Pattern.compile("(STALLED|UNWRITABLE|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
+      Pattern.compile(
+          "(STALLED|UNWRITABLE|MISPREDICTED|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
 
   /** The failures, a diagnosis and pairs of hashes, as 0.6.0 wrote them. */
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");

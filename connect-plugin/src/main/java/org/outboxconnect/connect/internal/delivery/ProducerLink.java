@@ -40,6 +40,7 @@ public final class ProducerLink implements AutoCloseable {
   private final TopicAdmin topics;
   private final boolean compresses;
   private final boolean isTransactional;
+  private final ProducerLimits limits;
   private volatile boolean hasSent;
   private volatile boolean isClosed;
   private volatile @Nullable String lastTopic;
@@ -52,6 +53,7 @@ public final class ProducerLink implements AutoCloseable {
     compresses =
         !String.valueOf(producerSettings.get("compression.type")).strip().matches("none|null");
     isTransactional = producerSettings.get("transactional.id") != null;
+    limits = ProducerLimits.of(producerSettings);
     topics = new TopicAdmin(producerSettings, clientId);
   }
 
@@ -170,6 +172,10 @@ public final class ProducerLink implements AutoCloseable {
 
   boolean isTransactional() {
     return isTransactional;
+  }
+
+  ProducerLimits limits() {
+    return limits;
   }
 
   boolean compresses() {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the {@link SendGate} gives for a batch of records: the only way to learn that Kafka has
- * them. A receipt also covers all earlier records, and a record that an SMT has dropped counts as
+ * them. A receipt also covers all earlier events, and a record that an SMT has dropped counts as
  * acknowledged. Thread-safe.
  */
 public final class Receipt {
@@ -32,13 +32,29 @@ public final class Receipt {
     return batch.isEmpty();
   }
 
+  /** Whether Kafka has the events of the batch, and all earlier ones. */
   public boolean isAcknowledged() {
+    return gate == null || gate.hasSettledEvents(end);
+  }
+
+  /** Whether Kafka also has the heartbeats, without which Connect stores no later offset. */
+  public boolean isAcknowledgedWithHeartbeats() {
     return gate == null || gate.hasSettled(end);
   }
 
-  /** Returns whether it is acknowledged, after waiting for that. */
+  /** Whether Kafka has the records of the batch. Earlier ones may be stalled elsewhere. */
+  public boolean isBatchAcknowledged() {
+    return gate == null || gate.hasSettled(batch, end);
+  }
+
+  /** Returns {@link #isAcknowledged}, after waiting for that. */
   public boolean await(long maxMillis) throws InterruptedException {
-    return gate == null || gate.awaitSettled(end, maxMillis);
+    return gate == null || gate.await(this::isAcknowledged, maxMillis);
+  }
+
+  /** Returns {@link #isBatchAcknowledged}, after waiting for that. */
+  public boolean awaitBatch(long maxMillis) throws InterruptedException {
+    return gate == null || gate.await(this::isBatchAcknowledged, maxMillis);
   }
 
   /** The receipt that ends with one record of the batch; for any other record, this one. */

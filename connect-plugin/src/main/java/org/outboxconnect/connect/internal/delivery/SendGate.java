@@ -1,12 +1,11 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import static java.util.Objects.requireNonNull;
 import static org.outboxconnect.connect.internal.delivery.TopicLimits.OVERHEAD;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,6 +15,7 @@ import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.InFlight.Entry;
 import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
@@ -23,47 +23,31 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * A queue between the records that a task has read and those that it returns from {@code poll}.
  *
  * <p>The producer goes on sending after a refusal, and does not say which record was refused. A
- * record that its topic might refuse is therefore sent alone: nothing else is in flight until its
- * outcome is known. A topic can also have a window, which limits its bytes in flight and with them
- * the producer's batches. Records never change places, because Connect commits offsets in the order
- * of sending.
+ * record that its topic might refuse is therefore sent alone: no later record follows until its own
+ * outcome is known. It waits for the earlier ones, except for stalled records that are unrelated to
+ * it; see {@link Neighbours}. A topic can also have a window, which limits its bytes in flight and
+ * with them the producer's batches. Records never change places, because Connect commits offsets in
+ * the order of sending.
  *
  * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
  */
 public final class SendGate {
 
-  /** Compared by identity, because two records can be equal. */
-  private static final class Entry {
-    final SourceRecord record;
-    final Shape shape;
+  /** A record that has been in flight for this long counts as stalled. */
+  private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** How many records were added before it. */
-    final long number;
-
-    /** The number of the poll that has released it. */
-    long poll;
-
-    boolean settled;
-
-    Entry(SourceRecord record, long number, Shape shape) {
-      this.record = record;
-      this.number = number;
-      this.shape = shape;
-    }
-  }
+  /** A record in flight, with its size and the time since its release. */
+  record Sent(SourceRecord record, long bytes, long seconds) {}
 
   private final EventInspector inspector;
+  private final Neighbours neighbours;
   private final TopicLimits limits;
   private final Set<String> quarantineTopics;
   private final boolean enabled;
   private final Ticker ticker;
 
   private final Deque<Entry> waiting = new ArrayDeque<>();
-
-  /** In the order of sending. The first one is never settled; later ones can be. */
-  private final Deque<Entry> inFlight = new ArrayDeque<>();
-
-  private final IdentityHashMap<SourceRecord, Entry> byRecord = new IdentityHashMap<>();
+  private final InFlight inFlight = new InFlight();
   private final TransactionBudget budget = new TransactionBudget();
   private Predicate<SourceRecord> isSuspect = record -> false;
   private long added;
@@ -79,12 +63,14 @@ public final class SendGate {
    */
   SendGate(
       EventInspector inspector,
+      Neighbours neighbours,
       Map<String, Long> windows,
       Set<String> quarantineTopics,
       boolean enabled,
       Ticker ticker) {
     this.ticker = ticker;
     this.inspector = inspector;
+    this.neighbours = neighbours;
     this.limits = new TopicLimits(windows);
     this.quarantineTopics = quarantineTopics;
     this.enabled = enabled;
@@ -107,7 +93,8 @@ public final class SendGate {
     records.forEach(record -> shapes.add(limits.shapeOf(record, inspector)));
     synchronized (this) {
       for (int i = 0; i < shapes.size(); i++) {
-        waiting.add(new Entry(records.get(i), added++, shapes.get(i)));
+        SourceRecord record = records.get(i);
+        waiting.add(new Entry(record, added++, shapes.get(i), neighbours.isHeartbeat(record)));
       }
       return new Receipt(this, added, records);
     }
@@ -115,12 +102,31 @@ public final class SendGate {
 
   /** Whether none of the first records that were added is waiting or in flight. */
   synchronized boolean hasSettled(long records) {
-    Entry first = inFlight.isEmpty() ? waiting.peekFirst() : inFlight.getFirst();
-    return first == null || first.number >= records;
+    return hasReleased(records) && isNoneOfFirst(records, inFlight.oldest());
   }
 
-  synchronized boolean awaitSettled(long records, long maxMillis) throws InterruptedException {
-    return await(() -> hasSettled(records), maxMillis);
+  /** The same, but heartbeats may still be in flight. */
+  synchronized boolean hasSettledEvents(long records) {
+    return hasReleased(records) && isNoneOfFirst(records, inFlight.oldestEvent());
+  }
+
+  /** Whether none of a batch is waiting or in flight. It ends with this many added records. */
+  synchronized boolean hasSettled(List<SourceRecord> batch, long end) {
+    // The last record usually settles last, so this begins with it.
+    for (int i = batch.size() - 1; i >= 0; i--) {
+      if (inFlight.get(batch.get(i)) != null) {
+        return false;
+      }
+    }
+    return hasReleased(end);
+  }
+
+  private boolean hasReleased(long records) {
+    return isNoneOfFirst(records, waiting.peekFirst());
+  }
+
+  private static boolean isNoneOfFirst(long records, @Nullable Entry entry) {
+    return entry == null || entry.number >= records;
   }
 
   /** If false, records are settled only once per transaction interval. */
@@ -145,7 +151,7 @@ public final class SendGate {
     }
     transactionEnded = false;
     transactional = true;
-    return inFlight.stream().filter(entry -> !entry.settled).map(entry -> entry.record).toList();
+    return inFlight.all().stream().map(entry -> entry.record).toList();
   }
 
   /**
@@ -158,21 +164,30 @@ public final class SendGate {
     return await(() -> alone == null && (waiting.isEmpty() || mayReleaseFirst()), maxMillis);
   }
 
-  /** Takes the records that can be sent now from the head of the queue. */
+  /**
+   * Takes the records that can be sent now from the head of the queue. A record that is sent alone
+   * is the only one of its poll.
+   */
   synchronized List<SourceRecord> release() {
     // The end of the first poll shows whether the worker uses transactions.
     boolean isLimited = enabled && (transactional || polls == 1);
     long maxBytes = isLimited ? budget.bytes(ticker.nanos()) : Long.MAX_VALUE;
     long bytes = 0;
+    long now = ticker.nanos();
     List<SourceRecord> records = new ArrayList<>();
-    while (alone == null && bytes < maxBytes && mayReleaseFirst()) {
-      Entry entry = waiting.removeFirst();
+    while (alone == null && bytes < maxBytes && !waiting.isEmpty()) {
+      Entry entry = waiting.getFirst();
+      boolean isAlone = isDoubtful(entry);
+      if (!mayRelease(entry, isAlone) || (isAlone && !records.isEmpty())) {
+        break;
+      }
+      waiting.removeFirst();
       entry.poll = polls;
+      entry.releasedNanos = now;
       records.add(entry.record);
       bytes += entry.shape.size() + OVERHEAD;
-      alone = enabled && inFlight.isEmpty() && isDoubtful(entry) ? entry : null;
+      alone = isAlone ? entry : null;
       inFlight.add(entry);
-      byRecord.put(entry.record, entry);
       limits.useWindow(entry.shape, 1);
     }
     budget.spend(bytes);
@@ -180,22 +195,35 @@ public final class SendGate {
   }
 
   private boolean mayReleaseFirst() {
-    Entry entry = waiting.peekFirst();
-    if (entry == null || !enabled) {
-      return entry != null;
-    }
-    return isDoubtful(entry) ? inFlight.isEmpty() : limits.fitsWindow(entry.shape);
+    Entry entry = waiting.getFirst();
+    return mayRelease(entry, isDoubtful(entry));
   }
 
+  private boolean mayRelease(Entry entry, boolean isAlone) {
+    if (!isAlone) {
+      return !enabled || limits.fitsWindow(entry.shape);
+    }
+    Entry newest = inFlight.newest();
+    return newest == null
+        || (ticker.nanos() - newest.releasedNanos >= STALLED_NANOS && hasNoRelatedBefore(entry));
+  }
+
+  private boolean hasNoRelatedBefore(Entry entry) {
+    return neighbours.areUnrelated(inFlight.eventsBefore(entry), entry.record, inspector);
+  }
+
+  /** A heartbeat is never doubtful, because nothing depends on its order. */
   private boolean isDoubtful(Entry entry) {
-    return limits.isDoubtful(entry.shape) || isSuspect.test(entry.record);
+    return enabled
+        && !entry.isHeartbeat
+        && (limits.isDoubtful(entry.shape) || isSuspect.test(entry.record));
   }
 
   /** Returns the last released records, which Connect has not taken, to the head of the queue. */
   synchronized void takeBack(int count) {
     for (int left = count; left > 0; left--) {
-      Entry entry = inFlight.removeLast();
-      byRecord.remove(entry.record);
+      Entry entry = requireNonNull(inFlight.newest());
+      inFlight.remove(entry.record);
       limits.useWindow(entry.shape, -1);
       waiting.addFirst(entry);
     }
@@ -214,25 +242,23 @@ public final class SendGate {
    * @param metadata null if Kafka refused the record, or an SMT dropped it
    */
   synchronized void settle(SourceRecord record, @Nullable RecordMetadata metadata) {
-    Entry entry = byRecord.remove(record);
+    Entry entry = inFlight.remove(record);
     if (entry == null) {
       return;
     }
-    if (entry == alone && metadata != null && !quarantineTopics.contains(metadata.topic())) {
-      limits.accepted(entry.shape);
+    if (entry == alone) {
+      alone = null;
+      if (metadata != null && !quarantineTopics.contains(metadata.topic())) {
+        limits.accepted(entry.shape);
+      }
     }
     limits.useWindow(entry.shape, -1);
-    alone = null;
-    entry.settled = true;
-    while (!inFlight.isEmpty() && inFlight.getFirst().settled) {
-      inFlight.removeFirst();
-    }
     notifyAll();
   }
 
   /** Whether the record was released, and is not settled. */
   synchronized boolean isInFlight(SourceRecord record) {
-    return byRecord.containsKey(record);
+    return inFlight.get(record) != null;
   }
 
   /** Forgets what a topic has accepted, because its limit may have been lowered. */
@@ -250,6 +276,24 @@ public final class SendGate {
     return alone == null ? null : alone.record;
   }
 
+  /** The record that is in flight alone, if a refusal by this topic can only be about it. */
+  synchronized @Nullable SourceRecord aloneIn(String refusingTopic) {
+    if (alone == null || refusingTopic.equals(neighbours.heartbeatTopic())) {
+      return null;
+    }
+    // The only event in flight is the refused one even if an SMT has changed its topic.
+    boolean isRefused =
+        inFlight.eventsBefore(alone).isEmpty()
+            || refusingTopic.equals(inspector.topic(alone.record));
+    return isRefused ? alone.record : null;
+  }
+
+  /** Whether the record is in flight, and no earlier event that is related to it. */
+  synchronized boolean isFirstAmongRelated(SourceRecord record) {
+    Entry entry = inFlight.get(record);
+    return enabled && entry != null && hasNoRelatedBefore(entry);
+  }
+
   /** Returns whether no record is in flight alone, after waiting for that. */
   synchronized boolean awaitOutcome(long maxMillis) throws InterruptedException {
     return await(() -> alone == null, maxMillis);
@@ -257,11 +301,13 @@ public final class SendGate {
 
   /** The first of the records in flight, unless the gate is disabled. */
   synchronized @Nullable SourceRecord oldest() {
-    return inFlight.isEmpty() || !enabled ? null : inFlight.getFirst().record;
+    Entry oldest = inFlight.oldest();
+    return oldest == null || !enabled ? null : oldest.record;
   }
 
   synchronized boolean isOldestOfLastPoll() {
-    return !inFlight.isEmpty() && inFlight.getFirst().poll == polls;
+    Entry oldest = inFlight.oldest();
+    return oldest != null && oldest.poll == polls;
   }
 
   /** Whether Connect may still owe the outcome of dropped records. */
@@ -274,19 +320,21 @@ public final class SendGate {
     return transactional;
   }
 
-  /** The bytes in flight, by topic. */
-  synchronized Map<String, Long> bytesInFlight() {
-    Map<String, Long> bytes = new HashMap<>();
-    byRecord
-        .values()
-        .forEach(
+  /** The records in flight, in the order of sending. */
+  synchronized List<Sent> sent() {
+    long now = ticker.nanos();
+    return inFlight.all().stream()
+        .map(
             entry ->
-                bytes.merge(
-                    inspector.topic(entry.record), entry.shape.size() + OVERHEAD, Long::sum));
-    return bytes;
+                new Sent(
+                    entry.record,
+                    entry.shape.size() + OVERHEAD,
+                    TimeUnit.NANOSECONDS.toSeconds(now - entry.releasedNanos)))
+        .toList();
   }
 
-  private synchronized boolean await(BooleanSupplier condition, long maxMillis)
+  /** Waits until a condition on the gate holds, and returns whether it does. */
+  synchronized boolean await(BooleanSupplier condition, long maxMillis)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
     while (!condition.getAsBoolean()) {

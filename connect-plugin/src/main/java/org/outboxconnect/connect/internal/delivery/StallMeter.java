@@ -1,6 +1,8 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -8,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.SendGate.Sent;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.TopicInFlight;
 import org.outboxconnect.relay.internal.engine.Ticker;
@@ -123,21 +126,26 @@ final class StallMeter {
     inProducer.reportIfDue(
         "Kafka has not acknowledged a record for topic [%s] in %s seconds. Check the brokers, and that the topic exists and its partitions have a leader and enough in-sync replicas.",
         topic);
-    Map<String, Long> bytes = new TreeMap<>(gate.bytesInFlight());
-    bytes.putIfAbsent(topic, 0L);
+    Map<String, List<Sent>> sent = new TreeMap<>(Map.of(topic, new ArrayList<>()));
+    for (Sent each : gate.sent()) {
+      sent.computeIfAbsent(inspector.topic(each.record()), name -> new ArrayList<>()).add(each);
+    }
     String blockedIn = isThreadBlocked && worker.link != null ? worker.link.lastTopic() : null;
-    askKafka(bytes.keySet(), blockedIn);
+    askKafka(sent.keySet(), blockedIn);
 
     Map<String, TopicInFlight> inFlight = new TreeMap<>();
-    bytes.forEach((name, sent) -> inFlight.put(name, describe(name, sent)));
+    sent.forEach((name, records) -> inFlight.put(name, describe(name, records)));
     return new Observation.Stall(
         inspector.nameOf(waiting),
         inProducer.seconds(),
         steady.seconds(),
-        worker.metrics.batchSplits() - splitsBefore,
         inFlight,
         awaitedTopic(topic, blockedIn),
-        gate.isTransactional() || worker.usesTransactions());
+        new Observation.Producer(
+            worker.metrics.batchSplits() - splitsBefore,
+            gate.isTransactional() || worker.usesTransactions(),
+            worker.link != null,
+            worker.producerLimits().deliveryTimeoutMillis()));
   }
 
   /** Describing the topics would block for a long time while the brokers are unreachable. */
@@ -151,6 +159,7 @@ final class StallMeter {
     boolean hasAnswered = last != null && !last.isCompletedExceptionally();
     if (hasAnswered) {
       Set<String> names = new HashSet<>(inFlight);
+      names.addAll(faultsIn(before).keySet()); // their healthy partitions' records come and go too
       if (blockedIn != null) {
         names.add(blockedIn);
       }
@@ -164,16 +173,31 @@ final class StallMeter {
     probing = new Wait();
   }
 
-  private static Map<String, Access> faultsIn(Map<String, TopicFacts> facts) {
-    Map<String, Access> faults = new TreeMap<>();
-    facts.forEach((topic, each) -> faults.put(topic, each.access()));
-    faults.values().removeIf(access -> access == Access.EXISTS);
+  private Map<String, TopicAccess> faultsIn(Map<String, TopicFacts> facts) {
+    Map<String, TopicAccess> faults = new TreeMap<>();
+    facts.forEach((topic, each) -> faults.put(topic, topics.conclude(topic, each)));
+    faults.values().removeIf(each -> each.access() == Access.EXISTS);
     return faults;
   }
 
-  private TopicInFlight describe(String topic, long bytes) {
+  private TopicInFlight describe(String topic, List<Sent> records) {
     TopicFacts facts = answers.getOrDefault(topic, TopicFacts.UNKNOWN);
-    return new TopicInFlight(bytes, facts.access(), facts.fewestInSync(), topics.hasExisted(topic));
+    TopicAccess access = topics.conclude(topic, facts);
+    boolean waitsForPartition =
+        access.access() == Access.UNAVAILABLE
+            && records.stream()
+                .filter(each -> each.seconds() >= 1)
+                .anyMatch(each -> access.accessFor(each.record(), inspector) == Access.UNAVAILABLE);
+    TopicFacts.Settings settings = facts.settings();
+    return new TopicInFlight(
+        new Observation.Waiting(
+            records.stream().mapToLong(Sent::bytes).sum(),
+            records.isEmpty() ? 0 : records.get(0).seconds(),
+            waitsForPartition),
+        access.access(),
+        facts.partitions().fewestInSync(),
+        topics.hasExisted(topic),
+        settings == null || settings.maxBytes() < worker.producerLimits().batchBytes());
   }
 
   /** An offline partition does not block the thread, because its topic is in the metadata. */

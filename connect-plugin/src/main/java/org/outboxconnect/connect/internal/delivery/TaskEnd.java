@@ -68,17 +68,18 @@ record TaskEnd(
 
   private Cause ofRefusal(ProducerLink.Refused refused) {
     if (refused.refusal().isOutage()) {
-      boolean isRecognizable = gate.bytesInFlight().containsKey(refused.topic());
+      boolean isRecognizable =
+          gate.sent().stream()
+              .anyMatch(sent -> inspector.topic(sent.record()).equals(refused.topic()));
       return new Cause(
           ofTopic(refused.topic(), isRecognizable).orElseGet(Observation.Outage::new), null);
     }
-    SourceRecord alone = gate.alone();
+    SourceRecord alone = gate.aloneIn(refused.topic());
     return new Cause(
         new Observation.RecordRefused(refused.topic(), refused.refusal().cause(), alone != null),
         alone);
   }
 
-  @SuppressWarnings("ReferenceEquality") // two records can be equal
   private Observation atRecord(
       SourceRecord record, Diagnosis diagnosis, Passed passed, EventSource source) {
     // Connect also fails at a record whose topic it cannot describe or create.
@@ -97,7 +98,7 @@ record TaskEnd(
     return new Observation.FailedAtEvent(
         inspector.nameOf(record),
         diagnosis,
-        gate.oldest() == record,
+        gate.isFirstAmongRelated(record),
         passed,
         source.parkingOf(record));
   }
@@ -115,6 +116,7 @@ record TaskEnd(
    *
    * @param isSlow whether a record has waited for several seconds
    */
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
   Optional<String> describeFailure(boolean isSlow) {
     ConnectWorker worker = outside.worker();
     SourceRecord oldest = gate.oldest();
@@ -126,7 +128,7 @@ record TaskEnd(
           "Kafka rejected a record, which failed the task. The oldest unacknowledged record is %s%s. The task's status in Kafka Connect has the cause."
               .formatted(
                   inspector.describe(oldest),
-                  gate.alone() == null ? ", which need not be the rejected one" : ""));
+                  gate.alone() != oldest ? ", which need not be the rejected one" : ""));
     } else if (oldest != null && (isOutage || isSlow)) {
       // A worker that loses its group coordinator stops its tasks before a stall would count.
       return Optional.of(

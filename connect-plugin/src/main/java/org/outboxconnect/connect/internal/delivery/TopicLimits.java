@@ -21,6 +21,9 @@ final class TopicLimits {
   /** Allows for the headers and framing that a record gets later. */
   static final int OVERHEAD = 256;
 
+  /** Allows for further headers, such as those of CloudEvents. */
+  private static final int MOST_OVERHEAD = 4_096;
+
   private static final int MAX_TOPICS = 10_000;
 
   /** Every topic is assumed to accept a timestamp that is this close to the present. */
@@ -97,20 +100,22 @@ final class TopicLimits {
     }
     Accepted so = accepted.getOrDefault(topic, NOTHING);
     TopicWatch facts = watch;
-    if (shape.size > Math.max(SMALL, so.size)
-        || (shape.isKeyless && !so.keyless)
-        || refusing.containsKey(topic)) {
+    boolean isLargest = shape.size > Math.max(SMALL, so.size);
+    if ((shape.isKeyless && !so.keyless) || refusing.containsKey(topic)) {
       return true;
     } else if (facts == null) {
-      return isUnusualTime(shape, so);
+      return isLargest || isUnusualTime(shape, so);
     } else if (so == NOTHING) {
       return true;
     }
     Settings settings = facts.settings(topic);
-    return settings == null
-        ? shape.size > so.size || isUnusualTime(shape, so)
-        : shape.size + OVERHEAD > settings.maxBytes()
-            || TopicWatch.isUntimely(settings, shape.ageMillis, -1);
+    if (settings == null) {
+      return shape.size > so.size || isUnusualTime(shape, so);
+    }
+    long room = Math.min(settings.maxBytes(), facts.maxRequestBytes()) - shape.size;
+    return room < OVERHEAD
+        || (room < MOST_OVERHEAD && isLargest)
+        || TopicWatch.isUntimely(settings, shape.ageMillis, -1);
   }
 
   /**

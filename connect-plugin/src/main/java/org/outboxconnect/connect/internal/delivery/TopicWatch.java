@@ -1,6 +1,7 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -20,6 +21,7 @@ import org.outboxconnect.records.internal.guard.Violation;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Partitions;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
@@ -40,15 +42,12 @@ public final class TopicWatch implements ExistingTopics.Source {
   /** The most by which the worker's clock is assumed to differ from the broker's. */
   private static final long SKEW_MILLIS = 60_000;
 
-  /** How long a stall stands in for {@code min.insync.replicas}, which an operator may lower. */
-  private static final long STALL_EVIDENCE_MILLIS = 300_000;
-
   /**
    * Kafka's last answer.
    *
    * @param access what the task concludes from that answer, the previous one and the history
    */
-  private record Known(TopicFacts facts, Access access, long askedNanos, boolean hasExisted) {}
+  private record Known(TopicFacts facts, TopicAccess access, long askedNanos, boolean hasExisted) {}
 
   /** Asks Kafka with the producer's login. */
   interface Describer {
@@ -62,6 +61,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   private final Describer describer;
   private final Ticker ticker;
   private final boolean predicts;
+  private final boolean predictsPartitions;
+  private final ProducerLimits producer;
   private final boolean compresses;
   private final Consumer<String> onChange;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
@@ -90,15 +91,20 @@ public final class TopicWatch implements ExistingTopics.Source {
     this.silentUntilNanos = ticker.nanos();
     this.compresses = link != null && link.compresses();
     this.predicts = !connector.isPolling() && connector.isPredictable();
+    this.producer = outside.worker().producerLimits();
+    this.predictsPartitions =
+        producer.hashesKeys()
+            && connector.setting("key.converter", "").matches(".*(String|Outbox)Converter");
     this.onChange = onChange;
   }
 
   /**
    * A missing topic counts as such only after {@link #notCreated}, because a send may create it.
    */
-  public Access access(String topic) {
-    Access access = known(topic).access;
-    return access == Access.MISSING && !notCreated.contains(topic) ? Access.UNKNOWN : access;
+  public TopicAccess access(String topic) {
+    TopicAccess concluded = known(topic).access;
+    boolean mayBeCreated = concluded.access() == Access.MISSING && !notCreated.contains(topic);
+    return mayBeCreated ? TopicAccess.UNKNOWN : concluded;
   }
 
   /** Notes that neither Connect nor the broker has created these topics for a record. */
@@ -106,7 +112,7 @@ public final class TopicWatch implements ExistingTopics.Source {
     notCreated.addAll(topics);
   }
 
-  /** How often a topic has stopped being denied, missing or unavailable. */
+  /** How often a topic or a partition has stopped being denied, missing or unavailable. */
   public long returns() {
     return returns.get();
   }
@@ -192,6 +198,11 @@ public final class TopicWatch implements ExistingTopics.Source {
     return last == null || !predicts ? null : last.facts.settings();
   }
 
+  /** The size of the largest record that the producer itself accepts. */
+  long maxRequestBytes() {
+    return producer.maxRequestBytes();
+  }
+
   boolean hasExisted(String topic) {
     Known last = known.get(topic);
     return (last != null && last.hasExisted) || deliveries.hasDeliveredTo(topic);
@@ -207,7 +218,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   private Known unknown() {
-    return new Known(TopicFacts.UNKNOWN, Access.UNKNOWN, expiredNanos, false);
+    return new Known(TopicFacts.UNKNOWN, TopicAccess.UNKNOWN, expiredNanos, false);
   }
 
   /** Kafka's current answer, or its last one. */
@@ -249,14 +260,18 @@ public final class TopicWatch implements ExistingTopics.Source {
       return;
     }
     boolean exists = facts.access() == Access.EXISTS || facts.access() == Access.UNAVAILABLE;
-    Access before = access(topic);
+    TopicAccess before = access(topic);
     known.put(
         topic,
-        new Known(facts, conclude(topic, facts, last), askedNanos, exists || last.hasExisted));
+        new Known(
+            facts,
+            conclude(topic, confirmed(facts, last.facts)),
+            askedNanos,
+            exists || last.hasExisted));
     if (exists) {
       notCreated.remove(topic);
     }
-    if (before != Access.EXISTS && before != Access.UNKNOWN && before != access(topic)) {
+    if (access(topic).isBetterThan(before)) {
       returns.incrementAndGet();
     }
     if (last.hasExisted && (!exists || !Objects.equals(facts.settings(), last.facts.settings()))) {
@@ -264,19 +279,42 @@ public final class TopicWatch implements ExistingTopics.Source {
     }
   }
 
-  private Access conclude(String topic, TopicFacts facts, Known last) {
-    if (facts.access() == Access.UNAVAILABLE && last.facts.access() == Access.EXISTS) {
-      return last.access; // one such answer can come from the middle of an election
+  /**
+   * Returns the facts without the partitions that were healthy in the previous answer. One such
+   * answer can come from the middle of an election.
+   */
+  private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
+    boolean hasExisted =
+        previous.access() == Access.EXISTS || previous.access() == Access.UNAVAILABLE;
+    if (facts.access() != Access.UNAVAILABLE || !hasExisted) {
+      return facts;
     }
-    return hasStalledWith(topic, facts.fewestInSync()) ? Access.UNAVAILABLE : facts.access();
+    Partitions partitions = facts.partitions();
+    Set<Integer> unavailable = new HashSet<>(partitions.unavailable());
+    unavailable.removeIf(
+        index ->
+            !previous.partitions().unavailable().contains(index)
+                && !previous.partitions().doubtful().containsKey(index));
+    return new TopicFacts(
+        unavailable.isEmpty() ? Access.EXISTS : Access.UNAVAILABLE,
+        facts.settings(),
+        new Partitions(partitions.count(), unavailable, partitions.doubtful()));
   }
 
-  /** Without the topic's settings, only a stall shows that these replicas are too few. */
-  private boolean hasStalledWith(String topic, int fewestInSync) {
+  /** What one answer of Kafka and the history say about a topic. It does not block. */
+  TopicAccess conclude(String topic, TopicFacts facts) {
     History.Note note = history.topics().get(topic);
-    return fewestInSync > 0
-        && note != null
-        && fewestInSync <= note.fewestInSync()
-        && ticker.epochMillis() - note.atMillis() < STALL_EVIDENCE_MILLIS;
+    Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());
+    // Without the topic's settings, only a stall shows that so few replicas are not enough.
+    if (note != null && note.provesTooFew(ticker.epochMillis())) {
+      unavailable.addAll(facts.partitions().withAtMost(note.fewestInSync()));
+    }
+    if (unavailable.isEmpty()) {
+      return TopicAccess.of(facts.access());
+    }
+    boolean isMispredicted = note != null && note.fault() == History.Fault.MISPREDICTED;
+    return predictsPartitions && !isMispredicted
+        ? new TopicAccess(Access.UNAVAILABLE, facts.partitions().count(), unavailable)
+        : TopicAccess.of(Access.UNAVAILABLE);
   }
 }

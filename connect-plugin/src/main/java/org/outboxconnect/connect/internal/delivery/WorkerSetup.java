@@ -80,6 +80,12 @@ public final class WorkerSetup {
       LOG.warn(
           "The worker has no JMX metrics, so the task mistakes an event that Connect skips after an exception for a filtered one. [Hint: add org.apache.kafka.common.metrics.JmxReporter to the worker's metric.reporters]");
     }
+    if (worker.producerLimits().expiresRecords()) {
+      LOG.warn(
+          "Producer [{}] has delivery.timeout.ms={}. A record that expires can be overtaken by later events of its aggregate, so the task restarts when a record has waited for half of that time, which delays all topics. [Hint: remove that setting from the connector, or override the worker's with producer.override.delivery.timeout.ms=2147483647]",
+          clientId,
+          worker.producerLimits().deliveryTimeoutMillis());
+    }
     return worker;
   }
 

@@ -77,7 +77,7 @@ class DeliveryTest implements EventSource, Surroundings.Timers {
                 "errors.tolerance", "all", "transforms", transforms, RestartRequest.KEY, request),
             Access.UNAVAILABLE);
 
-    assertThat(delivery.obstacleOf(topic).isPresent()).isEqualTo(isHeld);
+    assertThat(delivery.accessTo(topic).access() == Access.UNAVAILABLE).isEqualTo(isHeld);
   }
 
   @Test

@@ -1,11 +1,12 @@
 package org.outboxconnect.connect.internal.delivery;
 
 import java.util.Map;
+import java.util.OptionalInt;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** Records whose value is their size. */
+/** Records whose value is their size, and whose key, if any, is their aggregate. */
 final class FakeEvents implements EventInspector {
 
   /** Of a worker that skips nothing. */
@@ -31,6 +32,10 @@ final class FakeEvents implements EventInspector {
     return new SourceRecord(Map.of(), Map.of(), topic, null, size);
   }
 
+  static SourceRecord event(String topic, int partition, String aggregate, long size) {
+    return new SourceRecord(Map.of(), Map.of(), topic, partition, null, aggregate, null, size);
+  }
+
   static RecordMetadata storedIn(String topic) {
     return new RecordMetadata(new TopicPartition(topic, 0), 0, 0, 0, 0, 0);
   }
@@ -43,6 +48,17 @@ final class FakeEvents implements EventInspector {
   @Override
   public String topic(SourceRecord record) {
     return record.topic();
+  }
+
+  @Override
+  public OptionalInt partition(SourceRecord record, int partitions) {
+    Integer partition = record.kafkaPartition();
+    return partition == null ? OptionalInt.empty() : OptionalInt.of(partition);
+  }
+
+  @Override
+  public String aggregate(SourceRecord record) {
+    return record.key() == null ? record.topic() : record.key().toString();
   }
 
   @Override

@@ -18,16 +18,86 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
-class SendGateTest {
+class SendGateTest implements Ticker {
 
+  private long nanos;
+  private Neighbours neighbours = new Neighbours("heartbeats", true);
   private SendGate gate = gate(Map.of(), true);
 
-  private static SendGate gate(Map<String, Long> windows, boolean enabled) {
-    return new SendGate(new FakeEvents(), windows, Set.of("quarantine"), enabled, Ticker.SYSTEM);
+  private SendGate gate(Map<String, Long> windows, boolean enabled) {
+    return new SendGate(new FakeEvents(), neighbours, windows, Set.of("quarantine"), enabled, this);
+  }
+
+  @Override
+  public long nanos() {
+    return nanos;
+  }
+
+  @Override
+  public long epochMillis() {
+    return nanos / 1_000_000;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "heartbeats, none, true,  true",
+    "heartbeats, none, false, true",
+    "other,      b,    true,  true",
+    "other,      b,    false, false",
+    "other,      a,    true,  false",
+    "t,          b,    true,  false"
+  })
+  void should_send_a_doubtful_record_only_beside_stalled_records_that_are_unrelated(
+      String topic, String aggregate, boolean knowsTopics, boolean isSent) {
+    neighbours = new Neighbours("heartbeats", knowsTopics);
+    gate = gate(Map.of(), true);
+    gate.add(List.of(event(topic, 0, aggregate, 1), event("t", 0, "a", 5_000)));
+    releaseOne();
+
+    assertThat(gate.release()).as("beside a record that has just left").isEmpty();
+    nanos += TimeUnit.SECONDS.toNanos(1);
+    assertThat(gate.release()).hasSize(isSent ? 1 : 0);
+  }
+
+  @Test
+  void should_reopen_only_at_its_own_outcome_and_blame_it_only_for_its_own_topic() {
+    gate.add(List.of(event("heartbeats", 1), event("other", 1), event("t", 5_000), event("t", 1)));
+    List<SourceRecord> stalled = gate.release();
+    nanos += TimeUnit.SECONDS.toNanos(1);
+    SourceRecord doubtful = releaseOne();
+
+    assertThat(gate.aloneIn("t")).isSameAs(doubtful);
+    assertThat(gate.aloneIn("other")).isNull();
+    stalled.forEach(record -> gate.settle(record, storedIn(record.topic())));
+    assertThat(gate.release()).isEmpty();
+    assertThat(gate.aloneIn("heartbeats")).isNull();
+    assertThat(gate.aloneIn("renamed-by-an-smt")).isSameAs(doubtful);
+
+    gate.settle(doubtful, storedIn("t"));
+    releaseOne();
+  }
+
+  @Test
+  void should_tell_the_acknowledgment_of_a_batch_from_that_of_earlier_records() {
+    gate.add(List.of(event("heartbeats", 1), event("other", 1)));
+    Receipt receipt = gate.add(List.of(event("t", 1)));
+    assertThat(receipt.isBatchAcknowledged()).isFalse();
+    List<SourceRecord> sent = gate.release();
+
+    gate.settle(sent.get(2), storedIn("t"));
+    assertThat(receipt.isBatchAcknowledged()).isTrue();
+    assertThat(receipt.isAcknowledged()).isFalse();
+    gate.settle(sent.get(1), storedIn("other"));
+    assertThat(receipt.isAcknowledged()).isTrue();
+    assertThat(receipt.isAcknowledgedWithHeartbeats()).isFalse();
+    gate.settle(sent.get(0), storedIn("heartbeats"));
+    assertThat(receipt.isAcknowledgedWithHeartbeats()).isTrue();
   }
 
   @Test

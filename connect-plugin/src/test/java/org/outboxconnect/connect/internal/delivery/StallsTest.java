@@ -25,6 +25,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Partitions;
 
 /** The meter and the policy together, from one task to the next. */
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -33,8 +34,10 @@ class StallsTest implements Ticker, Surroundings.Timers {
   private static final int STALL_SECONDS = 20;
   private static final int STALL = STALL_SECONDS + 4;
 
-  private final SendGate gate = new SendGate(new FakeEvents(), Map.of(), Set.of(), true, this);
-  private final ProducerLink link = ProducerLink.register(Map.of());
+  private final SendGate gate =
+      new SendGate(
+          new FakeEvents(), new Neighbours("heartbeats", true), Map.of(), Set.of(), true, this);
+  private ProducerLink link = ProducerLink.register(Map.of());
   private final List<RestartRequest> requests = new ArrayList<>();
   private final List<String> errors = new ArrayList<>();
   private final Map<String, Double> metrics = new HashMap<>(Map.of("batch-split-total", 0.0));
@@ -43,6 +46,7 @@ class StallsTest implements Ticker, Surroundings.Timers {
   private Policy policy = new Policy(false, "heartbeats");
   private long now = 1_000_000;
   private ConnectWorker worker;
+  private TopicWatch kafka;
   private Runnable watch = after(RestartRequest.NONE);
 
   @Test
@@ -84,7 +88,7 @@ class StallsTest implements Ticker, Surroundings.Timers {
     assertThat(errors).isEmpty();
 
     pass(STALL + 2);
-    assertThat(faults()).containsExactly(Fault.STALLED);
+    assertThat(errors).singleElement().asString().contains("has not acknowledged");
   }
 
   @Test
@@ -99,7 +103,7 @@ class StallsTest implements Ticker, Surroundings.Timers {
       metrics.merge("record-retry-total", 100.0, Double::sum);
     }
 
-    assertThat(faults()).containsExactly(Fault.STALLED);
+    assertThat(errors).singleElement().asString().contains("has not acknowledged");
   }
 
   @Test
@@ -115,13 +119,81 @@ class StallsTest implements Ticker, Surroundings.Timers {
   }
 
   @Test
-  void should_restart_rarely_and_never_fail_in_a_stall_without_a_known_cause() {
+  void should_leave_a_record_in_the_producer_when_kafka_reports_no_fault() {
+    policy = new Policy(true, "heartbeats");
+    watch = after(RestartRequest.NONE);
+    topics.put("t", new TopicFacts(Access.EXISTS, null));
+    send("t", 1);
+    pass(3_600);
+
+    assertThat(requests).isEmpty();
+    assertThat(errors).isNotEmpty();
+  }
+
+  @Test
+  void should_restart_rarely_and_never_fail_if_it_cannot_ask_whether_the_topic_exists() {
+    link = null;
+    watch = after(RestartRequest.NONE);
     send("t", 1);
     pass(STALL);
     watch = after(requests.get(0));
     pass(310);
 
     assertThat(faults()).containsExactly(Fault.STALLED, Fault.STALLED);
+  }
+
+  @Test
+  void should_restart_before_a_record_expires_in_the_producer() {
+    link = ProducerLink.register(Map.of("delivery.timeout.ms", "120000"));
+    watch = after(RestartRequest.NONE);
+    send("t", 1);
+    pass(59);
+    assertThat(requests).isEmpty();
+
+    pass(2);
+    assertThat(requests).hasSize(1);
+    assertThat(errors).last().asString().contains("delivery.timeout.ms");
+  }
+
+  @Test
+  void should_not_assume_splitting_if_the_topic_accepts_the_largest_batch() {
+    metrics.clear();
+    topics.put("t", new TopicFacts(Access.EXISTS, new TopicFacts.Settings(16_384, false, 0, 0)));
+    send("t", 200);
+    pass(600);
+
+    assertThat(requests).isEmpty();
+  }
+
+  @Test
+  void should_hold_the_whole_topic_after_a_record_has_stalled_against_the_prediction() {
+    policy = new Policy(true, "heartbeats");
+    watch = after(RestartRequest.NONE);
+    TopicFacts facts =
+        new TopicFacts(Access.UNAVAILABLE, null, new Partitions(6, Set.of(2), Map.of()));
+    topics.put("t", facts);
+    gate.add(List.of(event("t", 4, "a", 1)));
+    gate.release();
+    assertThat(kafka.conclude("t", facts).partitions()).isEqualTo(6);
+    pass(STALL_SECONDS - 1);
+    assertThat(requests).isEmpty();
+
+    pass(5);
+    watch = after(requests.get(0));
+    assertThat(kafka.conclude("t", facts)).isEqualTo(TopicAccess.of(Access.UNAVAILABLE));
+
+    pass(7);
+    assertThat(faults()).containsExactly(Fault.MISPREDICTED, Fault.MISPREDICTED);
+  }
+
+  @Test
+  void should_hold_the_whole_topic_if_the_producer_has_its_own_partitioner() {
+    link = ProducerLink.register(Map.of("partitioner.class", "com.example.Own"));
+    watch = after(RestartRequest.NONE);
+    TopicFacts facts =
+        new TopicFacts(Access.UNAVAILABLE, null, new Partitions(6, Set.of(2), Map.of()));
+
+    assertThat(kafka.conclude("t", facts)).isEqualTo(TopicAccess.of(Access.UNAVAILABLE));
   }
 
   @Test
@@ -237,10 +309,11 @@ class StallsTest implements Ticker, Surroundings.Timers {
             new Feedback(errors::add, table -> {}, () -> {}, requests::add),
             this,
             this);
-    ConnectorModel connector = new ConnectorModel(Map.of(RestartRequest.KEY, request.text()));
+    ConnectorModel connector =
+        new ConnectorModel(
+            Map.of(RestartRequest.KEY, request.text(), "key.converter", "StringConverter"));
     Supervisor supervisor = new Supervisor(connector, policy, outside);
-    TopicWatch kafka =
-        new TopicWatch(connector, outside, supervisor.history(), new Deliveries(), topic -> {});
+    kafka = new TopicWatch(connector, outside, supervisor.history(), new Deliveries(), topic -> {});
     StallMeter meter = new StallMeter(gate, new FakeEvents(), kafka, outside);
     return () -> supervisor.watch(meter.measure());
   }

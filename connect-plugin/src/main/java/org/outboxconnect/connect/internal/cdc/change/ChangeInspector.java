@@ -4,6 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +21,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.records.internal.header.SendTimes;
+import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
@@ -46,6 +49,7 @@ public final class ChangeInspector implements EventInspector {
 
   private volatile @Nullable Parsed last;
   private final String routeColumn;
+  private final String keyColumn;
   private final ConnectorModel connector;
   private final Map<String, String> topicsByRoute = new ConcurrentHashMap<>();
 
@@ -56,6 +60,11 @@ public final class ChangeInspector implements EventInspector {
             .transform(Plugin.ROUTER)
             .map(router -> router.setting("route.by.field", "aggregate_type"))
             .orElse("aggregate_type");
+    this.keyColumn =
+        connector
+            .transform(Plugin.ROUTER)
+            .map(router -> router.setting("table.field.event.key", "aggregateid"))
+            .orElse("");
   }
 
   @Override
@@ -97,6 +106,44 @@ public final class ChangeInspector implements EventInspector {
   }
 
   @Override
+  public OptionalInt partition(SourceRecord record, int partitions) {
+    Envelope envelope = envelopeOf(record);
+    Envelope.Original original = envelope == null ? null : envelope.original();
+    if (original != null && original.partition() != null) {
+      return OptionalInt.of(original.partition());
+    }
+    byte[] key = original == null ? keyOf(record) : original.keyBytes();
+    return key == null ? OptionalInt.empty() : OptionalInt.of(Partition.indexOf(key, partitions));
+  }
+
+  private byte @Nullable [] keyOf(SourceRecord record) {
+    Object row = field(record.value(), "after");
+    Object key = row == null ? keyOfMessage(record) : field(row, keyColumn);
+    return key instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : null;
+  }
+
+  private @Nullable String keyOfMessage(SourceRecord record) {
+    return keyColumn.equals("aggregate_id")
+        ? rowOfMessage(record).map(MessageRow::aggregateId).orElse(null)
+        : null;
+  }
+
+  @Override
+  public String aggregate(SourceRecord record) {
+    Object row = field(record.value(), "after");
+    if (row != null) {
+      return field(row, "aggregate_type") + " " + field(row, "aggregate_id");
+    }
+    return rowOfMessage(record)
+        .map(message -> message.aggregateType() + " " + message.aggregateId())
+        .orElse("");
+  }
+
+  private static Optional<MessageRow> rowOfMessage(SourceRecord record) {
+    return LogicalMessage.forOutbox(record).flatMap(LogicalMessage::row);
+  }
+
+  @Override
   public boolean isKeyless(SourceRecord record) {
     Envelope envelope = envelopeOf(record);
     return envelope != null && envelope.original() != null && envelope.original().key() == null;
@@ -130,10 +177,7 @@ public final class ChangeInspector implements EventInspector {
         format,
         field(field(record.value(), "after"), "payload") instanceof String payload
             ? payload
-            : LogicalMessage.forOutbox(record)
-                .flatMap(LogicalMessage::row)
-                .map(MessageRow::payload)
-                .orElse(null));
+            : rowOfMessage(record).map(MessageRow::payload).orElse(null));
   }
 
   private String topicOf(String route) {

@@ -17,7 +17,7 @@ sealed interface Decision {
   Hold AWAIT_PARTITION =
       new Hold(
           new HeldStore.HoldReason(HeldState.QUEUED, "topic_unavailable"),
-          "a partition of its topic has no leader, or too few in-sync replicas. [Hint: check the brokers, and the topic's min.insync.replicas]");
+          "its partition has no leader, or too few in-sync replicas. [Hint: check the brokers, and the topic's min.insync.replicas]");
 
   /** It goes to the gate. */
   record Send() implements Decision {}

@@ -70,7 +70,7 @@ public final class Holding {
   private final long walEndAtStart;
   private State state = READY;
 
-  /** Covers every record that the task has sent. A session begins when none is in flight. */
+  /** Covers every record that the task has sent. A session begins when no event is in flight. */
   private Receipt lastReceipt = Receipt.NOTHING;
 
   private boolean hasCaughtUp;
@@ -120,7 +120,7 @@ public final class Holding {
     if (state instanceof PageUnsent) {
       throw new IllegalStateException("The last page has no receipt");
     } else if (state instanceof Releasing releasing) {
-      if (!awaitAcknowledgments()) {
+      if (!lastReceipt.awaitBatch(ticker.blockFor(WAIT_MILLIS))) {
         return List.of();
       }
       releasing.release.deletePage();

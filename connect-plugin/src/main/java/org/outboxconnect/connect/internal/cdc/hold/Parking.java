@@ -47,7 +47,9 @@ public final class Parking {
       if (hold.equals(Decision.AWAIT_PARTITION)) {
         delivery
             .reports()
-            .error("The events for topic [%s] are held: %s".formatted(topic, hold.explanation()));
+            .error(
+                "Event [%s] for topic [%s] is held, like all others of its partition: %s"
+                    .formatted(eventId, topic, hold.explanation()));
       }
     }
   }

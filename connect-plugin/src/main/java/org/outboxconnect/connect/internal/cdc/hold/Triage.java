@@ -163,7 +163,7 @@ public final class Triage {
     } else if (isTestEvent(event)) {
       return Decision.SEND; // if its topic is unavailable, it is skipped and reported instead
     }
-    return switch (topics.access(topicOf(event))) {
+    return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {
       case DENIED ->
           Decision.awaitTopic(
               HeldState.TOPIC_DENIED,

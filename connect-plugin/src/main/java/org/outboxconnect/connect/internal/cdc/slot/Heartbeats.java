@@ -44,7 +44,7 @@ public final class Heartbeats {
 
   /** One is due early when the relay has caught up, so that a restart adds less to the age. */
   public boolean isDue() {
-    while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {
+    while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
     // The latest report counts instead of the greatest time, because a clock can be set back.

@@ -34,10 +34,15 @@ public record History(
 
   /** What a topic has done to a task. */
   public enum Fault {
-    /** Kafka was reachable and did not acknowledge a record, for no known reason. */
+    /** Kafka was reachable and did not acknowledge a record, although it reported no fault. */
     STALLED,
-    /** It was denied or unavailable. The successor holds it while Kafka says so. */
+    /** It was denied, or a partition was unavailable. The successor holds that while it lasts. */
     UNWRITABLE,
+    /**
+     * A partition was unavailable, and a record stalled that was expected to go to another one. The
+     * successor holds the whole topic while any partition is unavailable.
+     */
+    MISPREDICTED,
     /** Nothing has created it. The successor holds it while it is missing. */
     MISSING,
     /** Nothing has created it, and its events cannot be held. The successor fails. */
@@ -49,13 +54,24 @@ public record History(
   /**
    * A topic's fault.
    *
-   * @param fewestInSync as in {@code TopicFacts}, at the time of a stall
+   * @param fewestInSync as in {@code TopicFacts.Partitions}, at the time of a stall
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 
+    /** How long a stall stands in for {@code min.insync.replicas}, which an operator may lower. */
+    private static final long STALL_EVIDENCE_MILLIS = 300_000;
+
+    /** Whether it still shows that {@link #fewestInSync} replicas are too few. */
+    public boolean provesTooFew(long nowMillis) {
+      return fewestInSync > 0 && nowMillis - atMillis < STALL_EVIDENCE_MILLIS;
+    }
+
     /** Whether its verdict was to hold the topic. */
     public boolean holdsTopic() {
-      return fault == Fault.UNWRITABLE || fault == Fault.MISSING || fewestInSync > 0;
+      return fault == Fault.UNWRITABLE
+          || fault == Fault.MISPREDICTED
+          || fault == Fault.MISSING
+          || fewestInSync > 0;
     }
   }
 

@@ -22,7 +22,6 @@ public sealed interface Observation {
    *
    * @param steadySeconds for how long Kafka has been answering, and saying the same about the
    *     topics
-   * @param splits the batches that the producer has split meanwhile; NaN without its metrics
    * @param topics those with records in flight
    * @param awaitedTopic a missing topic for which the task's thread is blocked
    */
@@ -30,19 +29,41 @@ public sealed interface Observation {
       Event oldest,
       long seconds,
       long steadySeconds,
-      double splits,
       Map<String, TopicInFlight> topics,
       @Nullable String awaitedTopic,
-      boolean isTransactional)
+      Producer producer)
       implements Observation {}
 
   /**
-   * Part of a {@link Stall}.
+   * The producer of a {@link Stall}.
    *
-   * @param fewestInSync as in {@code TopicFacts}
-   * @param hasExisted whether this task has seen the topic exist
+   * @param splits the batches that it has split during the stall; NaN without its metrics
+   * @param lendsLogin whether the task can ask Kafka about topics with the producer's login
    */
-  record TopicInFlight(long bytes, Access access, int fewestInSync, boolean hasExisted) {}
+  record Producer(
+      double splits, boolean isTransactional, boolean lendsLogin, long deliveryTimeoutMillis) {}
+
+  /**
+   * A topic of a {@link Stall}.
+   *
+   * @param fewestInSync as in {@code TopicFacts.Partitions}
+   * @param hasExisted whether this task has seen the topic exist
+   * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
+   */
+  record TopicInFlight(
+      Waiting records,
+      Access access,
+      int fewestInSync,
+      boolean hasExisted,
+      boolean mayRefuseBatch) {}
+
+  /**
+   * The records in flight for one topic.
+   *
+   * @param seconds for how long the oldest has been in flight
+   * @param isAnyForUnavailablePartition by the task's prediction of their partitions
+   */
+  record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
   /** Connect is about to send an event of the polling relay that is one of the suspects. */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
@@ -59,7 +80,7 @@ public sealed interface Observation {
   /**
    * An SMT, a converter or the producer has failed the task at an event.
    *
-   * @param isOldest whether every earlier record is acknowledged
+   * @param isOldest whether every earlier event of its topic and its aggregate is acknowledged
    */
   record FailedAtEvent(
       Event event, Diagnosis diagnosis, boolean isOldest, Passed passed, Parking parking)

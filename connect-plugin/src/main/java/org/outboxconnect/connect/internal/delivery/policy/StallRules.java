@@ -2,9 +2,12 @@ package org.outboxconnect.connect.internal.delivery.policy;
 
 import static java.util.Objects.requireNonNull;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.outboxconnect.connect.internal.delivery.policy.History.Fault;
 import org.outboxconnect.connect.internal.delivery.policy.History.Note;
@@ -15,15 +18,16 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
  * The part of the {@link Policy} for a record that stays in the producer. That retries forever, and
- * only a restart takes a record away from it. So the task restarts if its successor can do better:
- * hold the topic, create it again, or send smaller batches.
+ * only a restart takes a record away from it. The task restarts only if its successor can do
+ * better: hold the partition, create the topic again, or send smaller batches. Otherwise the record
+ * waits in the producer, and the events of the other partitions pass it.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
-  /** Without a known cause. */
+  /** How long a record must wait before the task acts on a cause that Kafka does not report. */
   private static final int STALL_SECONDS = 20;
 
-  /** If a restart did not help. */
+  /** How long a stall must last before a second restart, if the first did not end it. */
   private static final int REPEAT_SECONDS = 300;
 
   /** A stall that begins this soon after a restart is the same one. */
@@ -42,23 +46,29 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   private static final long SMALLEST_WINDOW = 1_024;
 
   Verdict decide() {
-    List<String> unavailable =
-        stall.topics().keySet().stream()
-            .filter(topic -> inFlight(topic).access() == Access.UNAVAILABLE)
-            .toList();
     String awaited = stall.awaitedTopic();
-    if (stall.seconds() >= SPLIT_SECONDS && stall.splits() >= MANY_SPLITS) {
+    List<String> unavailable =
+        holdableTopics(topic -> topic.records().isAnyForUnavailablePartition());
+    if (stall.seconds() >= SPLIT_SECONDS
+        && stall.producer().splits() >= MANY_SPLITS
+        && !mayRefuseBatch().isEmpty()) {
       return restartWithSmallerBatches();
     } else if (stall.steadySeconds() < CONFIRMED_SECONDS) {
       return Verdict.CONTINUE;
     } else if (!unavailable.isEmpty()) {
-      return whileUnavailable(unavailable);
+      return holdPartitions(unavailable);
     } else if (awaited != null && canHold(awaited)) {
       return whileMissing(awaited);
+    } else if (isAboutToExpire()) {
+      return Verdict.restartNow(
+          Action.RETRY,
+          history,
+          "A record for topic [%s] would soon expire in the producer, and later events could then overtake it, so the task restarts. [Hint: do not lower the producer's delivery.timeout.ms]"
+              .formatted(stall.oldest().topic()));
     } else if (stall.steadySeconds() < STALL_SECONDS) {
       return Verdict.CONTINUE;
     }
-    return withoutKnownCause();
+    return withoutReportedCause();
   }
 
   /** An SMT can have chosen a topic that no record in flight is known by. */
@@ -71,19 +81,48 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * A successor that cannot hold them would stall too, and might stop the other topics. That of a
+   * The topics in flight that meet a condition, and that a successor could hold. The successor of a
    * transactional producer cannot even start, because Kafka has to write the end of the open
    * transaction to the same partition.
    */
-  private Verdict whileUnavailable(List<String> topics) {
-    if (stall.isTransactional() || !topics.stream().allMatch(this::canHold)) {
-      return Verdict.CONTINUE;
+  private List<String> holdableTopics(Predicate<TopicInFlight> condition) {
+    return stall.producer().isTransactional()
+        ? List.of()
+        : stall.topics().keySet().stream()
+            .filter(topic -> canHold(topic) && condition.test(inFlight(topic)))
+            .toList();
+  }
+
+  private Verdict holdPartitions(List<String> topics) {
+    History next = history;
+    for (String topic : topics) {
+      next = noting(next, topic, Fault.UNWRITABLE, provenTooFew(topic));
     }
     return Verdict.restartNow(
         Action.HOLD_TOPIC,
-        history.withNote(topics, new Note(Fault.UNWRITABLE, nowMillis, 0)),
-        "A partition of topic [%s] has no leader, or fewer in-sync replicas than min.insync.replicas. The task restarts and holds that topic's events, which follow in order when it is available."
+        next,
+        "A partition of topic [%s] has no leader, or fewer in-sync replicas than min.insync.replicas. The task restarts and holds that partition's events, which follow in order when it is available."
             .formatted(topics.get(0)));
+  }
+
+  /** The number of in-sync replicas that a recent stall has shown to be too few; otherwise 0. */
+  private int provenTooFew(String topic) {
+    Note note = history.topics().get(topic);
+    return note != null && note.provesTooFew(nowMillis) ? note.fewestInSync() : 0;
+  }
+
+  /** Adds a note. A topic whose partitions were predicted wrongly stays marked as such. */
+  private History noting(History before, String topic, Fault fault, int fewestInSync) {
+    Note last = history.topics().get(topic);
+    Fault lasting = last != null && last.fault() == Fault.MISPREDICTED ? last.fault() : fault;
+    return before.withNote(List.of(topic), new Note(lasting, nowMillis, fewestInSync));
+  }
+
+  /** Whether a record has used half of the producer's {@code delivery.timeout.ms}. */
+  private boolean isAboutToExpire() {
+    long halfMillis = stall.producer().deliveryTimeoutMillis() / 2;
+    return stall.topics().values().stream()
+        .anyMatch(topic -> TimeUnit.SECONDS.toMillis(topic.records().seconds()) >= halfMillis);
   }
 
   /** Connect creates a topic only once per task. */
@@ -100,40 +139,92 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
             stalled + "The task restarts and holds that topic's events until you create it.");
   }
 
-  private Verdict withoutKnownCause() {
-    String topic = stall.oldest().topic();
-    long beganMillis = nowMillis - 1_000 * stall.seconds();
-    boolean isRepeat =
-        history.topicsWith(Fault.STALLED, beganMillis - SAME_STALL_MILLIS).contains(topic);
-    boolean awaitsTopic = stall.awaitedTopic() != null;
-    // Without metrics, only a smaller window can rule out splitting.
-    boolean mayBeSplitting = Double.isNaN(stall.splits()) && !awaitsTopic && !isRepeat;
-    if (stall.splits() > 0 || (mayBeSplitting && canShrinkWindow(topic))) {
+  private Verdict withoutReportedCause() {
+    List<String> lackingReplicas =
+        holdableTopics(topic -> isStalled(topic) && topic.fewestInSync() > 0);
+    List<String> mispredicted =
+        holdableTopics(topic -> isStalled(topic) && topic.access() == Access.UNAVAILABLE);
+    for (String topic : lackingReplicas) {
+      if (inFlight(topic).fewestInSync() > provenTooFew(topic)) {
+        return holdWithoutReport(topic, Fault.STALLED, inFlight(topic).fewestInSync());
+      }
+    }
+    if (!mispredicted.isEmpty()) {
+      String topic = mispredicted.get(0);
+      return holdWithoutReport(topic, Fault.MISPREDICTED, provenTooFew(topic));
+    } else if (maySplitEndlessly()) {
       return restartWithSmallerBatches();
-    } else if (isRepeat && awaitsTopic) {
+    }
+    return mayBeMissing() ? whilePossiblyMissing() : Verdict.CONTINUE;
+  }
+
+  private static boolean isStalled(TopicInFlight topic) {
+    return topic.records().seconds() >= STALL_SECONDS;
+  }
+
+  private Verdict holdWithoutReport(String topic, Fault fault, int fewestInSync) {
+    return Verdict.restartNow(Action.HOLD_TOPIC, noting(history, topic, fault, fewestInSync), "");
+  }
+
+  private boolean maySplitEndlessly() {
+    String topic = stall.oldest().topic();
+    double splits = stall.producer().splits();
+    if (!Double.isNaN(splits)) {
+      return splits > 0 && !mayRefuseBatch().isEmpty();
+    }
+    // Without metrics, only a smaller window can rule out splitting.
+    return mayRefuseBatch().contains(topic)
+        && stall.awaitedTopic() == null
+        && !isRepeat()
+        && canShrinkWindow(topic);
+  }
+
+  /** The topics in flight whose batches the producer may have to split. */
+  private List<String> mayRefuseBatch() {
+    return stall.topics().keySet().stream()
+        .filter(topic -> !topic.equals(policy.heartbeatTopic()))
+        .filter(topic -> inFlight(topic).mayRefuseBatch())
+        .filter(topic -> inFlight(topic).access() != Access.UNAVAILABLE)
+        .toList();
+  }
+
+  /** Whether a topic in flight may have been deleted. Only a new task makes Connect create it. */
+  private boolean mayBeMissing() {
+    return stall.awaitedTopic() != null
+        || !stall.producer().lendsLogin()
+        || stall.topics().values().stream().anyMatch(topic -> topic.access() == Access.MISSING);
+  }
+
+  private Verdict whilePossiblyMissing() {
+    if (isRepeat() && stall.awaitedTopic() != null) {
       Note note = new Note(Fault.BLOCKING, nowMillis, 0);
       return Verdict.restartNow(Action.NONE, history.withNote(possiblyMissing(), note), "");
-    } else if (isRepeat && stall.steadySeconds() < REPEAT_SECONDS) {
+    } else if (isRepeat() && stall.steadySeconds() < REPEAT_SECONDS) {
       return Verdict.CONTINUE;
     }
-    // In a transaction, the oldest record may only be waiting for the commit.
-    int fewestInSync = stall.isTransactional() ? 0 : inFlight(topic).fewestInSync();
+    Note note = new Note(Fault.STALLED, nowMillis, 0);
     return Verdict.restartNow(
-        fewestInSync > 0 && canHold(topic) ? Action.HOLD_TOPIC : Action.RETRY,
-        history.withNote(List.of(topic), new Note(Fault.STALLED, nowMillis, fewestInSync)),
-        "");
+        Action.RETRY, history.withNote(List.of(stall.oldest().topic()), note), "");
+  }
+
+  /** Whether the previous task has restarted for the same stall. */
+  private boolean isRepeat() {
+    long beganMillis = nowMillis - 1_000 * stall.seconds();
+    return history
+        .topicsWith(Fault.STALLED, beganMillis - SAME_STALL_MILLIS)
+        .contains(stall.oldest().topic());
   }
 
   private List<String> possiblyMissing() {
     return Stream.concat(Stream.ofNullable(stall.awaitedTopic()), stall.topics().keySet().stream())
         .distinct()
-        .limit(stall.isTransactional() ? MAX_NAMED_TOPICS : 1)
+        .limit(stall.producer().isTransactional() ? MAX_NAMED_TOPICS : 1)
         .toList();
   }
 
   private boolean canShrinkWindow(String topic) {
     return history.windows().getOrDefault(topic, FIRST_WINDOW) > SMALLEST_WINDOW
-        && inFlight(topic).bytes() > 2 * SMALLEST_WINDOW;
+        && inFlight(topic).records().bytes() > 2 * SMALLEST_WINDOW;
   }
 
   /**
@@ -141,17 +232,16 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
    * metrics do not name the topic, and under exactly-once, healthy topics are in flight too.
    */
   private Verdict restartWithSmallerBatches() {
-    long most = stall.topics().values().stream().mapToLong(TopicInFlight::bytes).max().orElse(0);
+    Map<String, Long> sent = new TreeMap<>();
+    mayRefuseBatch().forEach(topic -> sent.put(topic, inFlight(topic).records().bytes()));
+    long most = Collections.max(sent.values());
     Map<String, Long> windows = new TreeMap<>(history.windows());
-    stall
-        .topics()
-        .forEach(
-            (topic, sent) -> {
-              if (sent.bytes() == most || sent.bytes() > FIRST_WINDOW) {
-                windows.merge(
-                    topic, windowBelow(sent.bytes()), (before, next) -> Math.min(before / 4, next));
-              }
-            });
+    sent.forEach(
+        (topic, bytes) -> {
+          if (bytes == most || bytes > FIRST_WINDOW) {
+            windows.merge(topic, windowBelow(bytes), (before, next) -> Math.min(before / 4, next));
+          }
+        });
     return Verdict.restartNow(
         Action.RETRY,
         history.withWindows(windows),

@@ -75,6 +75,13 @@ public final class Refusal {
     return new Refusal(Consequence.SUSPEND_TOPIC, cause, false);
   }
 
+  /** The same if what Kafka says concerns only one partition. */
+  public static Refusal ofPartition(String cause, Partition partition) {
+    Refusal refusal = ofTopic(cause);
+    refusal.partition = partition;
+    return refusal;
+  }
+
   /**
    * Whether the stored reason of a parked event stands for a failure in an SMT or a converter.
    * Rules have names in lower case, and Kafka refuses a record with one of a few exceptions.

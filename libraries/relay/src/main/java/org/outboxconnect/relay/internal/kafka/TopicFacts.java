@@ -1,25 +1,32 @@
 package org.outboxconnect.relay.internal.kafka;
 
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What Kafka has told a producer's login about a topic.
  *
  * @param settings null if the login may not read them
- * @param fewestInSync among the partitions that lack a replica, if the settings do not tell whether
- *     that is enough; otherwise 0
  */
-public record TopicFacts(Access access, @Nullable Settings settings, int fewestInSync) {
+public record TopicFacts(Access access, @Nullable Settings settings, Partitions partitions) {
 
   /** Kafka has not answered. */
   public static final TopicFacts UNKNOWN = new TopicFacts(Access.UNKNOWN, null);
 
-  /** Without a doubt about the replicas. */
+  /** For a topic whose partitions are not told apart. */
   public TopicFacts(Access access, @Nullable Settings settings) {
-    this(access, settings, 0);
+    this(
+        access,
+        settings,
+        new Partitions(1, access == Access.UNAVAILABLE ? Set.of(0) : Set.of(), Map.of()));
   }
 
   /**
@@ -28,23 +35,49 @@ public record TopicFacts(Access access, @Nullable Settings settings, int fewestI
    * @param config null if the login may not read it
    */
   static TopicFacts of(TopicDescription topic, @Nullable Config config) {
-    Settings settings = config == null ? null : Settings.of(config);
-    // Recent brokers ask for no more replicas than a partition has, so only missing ones count.
-    int fewestInSync =
-        topic.partitions().stream()
-            .filter(partition -> partition.isr().size() < partition.replicas().size())
-            .mapToInt(partition -> partition.isr().size())
-            .min()
-            .orElse(Integer.MAX_VALUE);
-    boolean lacksLeader =
-        topic.partitions().stream()
-            .anyMatch(partition -> partition.leader() == null || partition.leader().id() < 0);
-    if (lacksLeader
-        || (config != null && fewestInSync < Settings.number(config, "min.insync.replicas", 1))) {
-      return new TopicFacts(Access.UNAVAILABLE, settings);
+    Set<Integer> unavailable = new HashSet<>();
+    Map<Integer, Integer> doubtful = new HashMap<>();
+    for (TopicPartitionInfo partition : topic.partitions()) {
+      int inSync = partition.isr().size();
+      // Recent brokers ask for no more replicas than a partition has, so only missing ones count.
+      boolean lacksReplica = inSync < partition.replicas().size();
+      if (partition.leader() == null || partition.leader().id() < 0) {
+        unavailable.add(partition.partition());
+      } else if (lacksReplica && config == null) {
+        doubtful.put(partition.partition(), inSync);
+      } else if (lacksReplica
+          && config != null
+          && inSync < Settings.number(config, "min.insync.replicas", 1)) {
+        unavailable.add(partition.partition());
+      }
     }
-    boolean isDoubtful = config == null && fewestInSync < Integer.MAX_VALUE;
-    return new TopicFacts(Access.EXISTS, settings, isDoubtful ? fewestInSync : 0);
+    return new TopicFacts(
+        unavailable.isEmpty() ? Access.EXISTS : Access.UNAVAILABLE,
+        config == null ? null : Settings.of(config),
+        new Partitions(topic.partitions().size(), Set.copyOf(unavailable), Map.copyOf(doubtful)));
+  }
+
+  /**
+   * The state of a topic's partitions.
+   *
+   * @param unavailable those that have no leader, or too few in-sync replicas
+   * @param doubtful the number of in-sync replicas of each partition that lacks a replica, if the
+   *     settings do not tell whether that is enough
+   */
+  public record Partitions(int count, Set<Integer> unavailable, Map<Integer, Integer> doubtful) {
+
+    /** The fewest in-sync replicas of a doubtful partition; 0 if none is doubtful. */
+    public int fewestInSync() {
+      return doubtful.values().stream().min(Integer::compare).orElse(0);
+    }
+
+    /** The doubtful partitions that have at most this many in-sync replicas. */
+    public Set<Integer> withAtMost(int inSync) {
+      return doubtful.entrySet().stream()
+          .filter(partition -> partition.getValue() <= inSync)
+          .map(Map.Entry::getKey)
+          .collect(Collectors.toSet());
+    }
   }
 
   /** Whether the login can write to the topic. */

@@ -3,6 +3,7 @@ package org.outboxconnect.relay.internal.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -43,6 +44,8 @@ class TopicFactsTest {
     TopicFacts facts = TopicFacts.of(topic, config);
 
     assertThat(facts.access()).isEqualTo(access);
-    assertThat(facts.fewestInSync()).isEqualTo(fewestInSync);
+    assertThat(facts.partitions().fewestInSync()).isEqualTo(fewestInSync);
+    assertThat(facts.partitions().unavailable())
+        .isEqualTo(access == Access.UNAVAILABLE ? Set.of(1) : Set.of());
   }
 }

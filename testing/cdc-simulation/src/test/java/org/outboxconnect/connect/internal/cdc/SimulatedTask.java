@@ -62,8 +62,8 @@ public final class SimulatedTask {
     }
   }
 
-  public boolean hasRecordAlone() {
-    return SimulatedDelivery.hasRecordAlone(delivery);
+  public boolean isAlone(SourceRecord record) {
+    return SimulatedDelivery.isAlone(delivery, record);
   }
 
   public void commitRecord(SourceRecord record, RecordMetadata metadata) {

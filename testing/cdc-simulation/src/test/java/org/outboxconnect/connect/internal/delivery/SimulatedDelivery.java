@@ -72,8 +72,9 @@ public final class SimulatedDelivery implements Surroundings.Timers, ChainProbe 
             this));
   }
 
-  public static boolean hasRecordAlone(Delivery delivery) {
-    return delivery.gate().alone() != null;
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  public static boolean isAlone(Delivery delivery, SourceRecord record) {
+    return delivery.gate().alone() == record;
   }
 
   /** Does what the task's background threads have to do by now. */

@@ -1,0 +1,35 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says which earlier records may still be in flight when an event is sent alone or parked.
+ *
+ * <p>A heartbeat always may. An event of the same topic never may, because a refusal names only its
+ * topic. Nor may an event of the same aggregate, which could then be stored behind the parked one.
+ *
+ * @param heartbeatTopic null if the relay sends no heartbeats
+ * @param knowsTopics false if an SMT may send the events of two topics to one
+ */
+record Neighbours(@Nullable String heartbeatTopic, boolean knowsTopics) {
+
+  boolean isHeartbeat(SourceRecord record) {
+    return heartbeatTopic != null && heartbeatTopic.equals(record.topic());
+  }
+
+  /** Whether all of these earlier events may be in flight beside an event. */
+  boolean areUnrelated(
+      Iterable<InFlight.Entry> earlier, SourceRecord event, EventInspector inspector) {
+    String topic = inspector.topic(event);
+    String aggregate = inspector.aggregate(event);
+    for (InFlight.Entry other : earlier) {
+      if (!knowsTopics
+          || topic.equals(inspector.topic(other.record))
+          || aggregate.equals(inspector.aggregate(other.record))) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,42 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.OptionalInt;
+import java.util.Set;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
+
+/**
+ * What a task concludes about writing to a topic, and to each of its partitions.
+ *
+ * @param partitions the topic's number of partitions; 1 if the task cannot tell them apart
+ * @param unavailable the partitions that accept no record
+ */
+public record TopicAccess(Access access, int partitions, Set<Integer> unavailable) {
+
+  static final TopicAccess UNKNOWN = of(Access.UNKNOWN);
+
+  /** The same access to every partition. */
+  static TopicAccess of(Access access) {
+    return new TopicAccess(access, 1, access == Access.UNAVAILABLE ? Set.of(0) : Set.of());
+  }
+
+  /** The access for one record. It is unavailable unless it is bound for a healthy partition. */
+  public Access accessFor(SourceRecord record, EventInspector inspector) {
+    if (access != Access.UNAVAILABLE || partitions == 1) {
+      return access;
+    }
+    OptionalInt partition = inspector.partition(record, partitions);
+    boolean isHealthy = partition.isPresent() && !unavailable.contains(partition.getAsInt());
+    return isHealthy ? Access.EXISTS : Access.UNAVAILABLE;
+  }
+
+  /** Whether a record that could not be sent before may be sendable now. */
+  boolean isBetterThan(TopicAccess before) {
+    return switch (before.access) {
+      case EXISTS, UNKNOWN -> false;
+      case DENIED, MISSING -> access != before.access;
+      case UNAVAILABLE ->
+          partitions != before.partitions || !unavailable.containsAll(before.unavailable);
+    };
+  }
+}
