@@ -17,7 +17,6 @@ final class DelayPhase {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final int WARM_UP_SECONDS = 8;
   private static final int FAULT_SECONDS = 60;
-  private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long WRITE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
   /** Kafka assigns these keys to all partitions. They have one length, so sizes do not differ. */
@@ -86,6 +85,7 @@ final class DelayPhase {
   private void warmUp() {
     schedule.note("the delay phase begins");
     broker.acceptAnyBatch();
+    schedule.fillsBatches = true;
     worker.restartConnector();
     nextWriteNanos = schedule.nanos();
     Writers.AGGREGATE_TYPES.forEach(type -> write(type, KEYS.get(0), Event.Payload.VALID));
@@ -112,7 +112,7 @@ final class DelayPhase {
     }
     List<Runnable> turns = new ArrayList<>();
     for (int turn = 0; turn < 4; turn++) {
-      turns.add(this::runTaskThread);
+      turns.add(worker::runTaskThread);
       turns.add(worker::runBackgroundThread);
       turns.add(this::runProducer);
       turns.add(() -> server.replicate(1_000));
@@ -124,14 +124,6 @@ final class DelayPhase {
     }
     schedule.blockFor(100);
     ledger.checkNothingIsLost();
-  }
-
-  /** Lets the task's thread work until it has to wait. Some seeds read only one change per poll. */
-  private void runTaskThread() {
-    long start = schedule.nanos();
-    for (int call = 0; call < 8 && schedule.nanos() - start < TURN_NANOS; call++) {
-      worker.runTaskThread();
-    }
   }
 
   private void runProducer() {

@@ -40,7 +40,7 @@ final class MemoryStream implements ChangeStream {
       throw ended();
     }
     List<SourceRecord> batch = new ArrayList<>();
-    int size = store.schedule.between(1, 2 * store.pageRows);
+    int size = store.schedule.fillsBatches ? 1_024 : store.schedule.between(1, 2 * store.pageRows);
     while (batch.size() < size && !socket.isEmpty()) {
       Message message = socket.removeFirst();
       SourceRecord change = decoder.decode(ByteBuffer.wrap(message.bytes), message.lsn);

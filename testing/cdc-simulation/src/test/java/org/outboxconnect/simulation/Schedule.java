@@ -18,6 +18,9 @@ final class Schedule implements Ticker {
   private final List<String> steps = new ArrayList<>();
   private long nanos;
 
+  /** Whether a poll reads all waiting changes. Tiny batches find races, but cost simulated time. */
+  boolean fillsBatches;
+
   Schedule(long seed) {
     this.random = new SplittableRandom(seed);
   }
