@@ -425,6 +425,16 @@ COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have 
 COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
+
+CREATE TABLE outbox_held_discards (
+  slot_name text NOT NULL,
+  lsn pg_lsn NOT NULL,
+  event_id uuid NOT NULL,
+  PRIMARY KEY (slot_name, lsn, event_id)
+);
+
+COMMENT ON TABLE outbox_held_discards IS
+  'Private: the discarded events that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6006,6 +6016,21 @@ COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_discarded(slot text, first_lsn pg_lsn, last_lsn pg_lsn) RETURNS TABLE (lsn bigint, event_id uuid)
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT (discard.lsn - '0/0')::bigint, discard.event_id FROM outbox_home.outbox_held_discards AS discard
+  WHERE discard.slot_name = slot AND discard.lsn BETWEEN first_lsn AND last_lsn
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_discarded(text, pg_lsn, pg_lsn) IS
+  'Private: the discarded events of a slot between two LSNs.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, aggregate_hash bigint, reason text, attempts integer)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -6056,15 +6081,26 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
+DECLARE
+  passed_lsn pg_lsn;
+BEGIN
   INSERT INTO outbox_home.outbox_held_slots AS known (slot_name, relay_session) VALUES (slot, session)
-  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true;
+
+  -- Forgets the discards that nothing can repeat. The slot cannot repeat a change before its restart_lsn, but a spill
+  -- may have stored that change. A spill commits before it advances the slot, so the slot is read first.
+  SELECT restart_lsn INTO passed_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
+  DELETE FROM outbox_home.outbox_held_discards
+  WHERE slot_name = slot AND lsn < passed_lsn
+    AND NOT EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0);
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
-  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot.';
+  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot, and forgets the discards that the slot has passed.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6206,7 +6242,12 @@ BEGIN
     column_names, column_types, column_texts, bytes)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
-  FROM given WHERE old_place IS NULL;
+  FROM given
+  WHERE old_place IS NULL
+    -- An operator can have discarded the event since the relay looked.
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held_discards AS discard
+      WHERE (discard.slot_name, discard.lsn, discard.event_id) = (slot, given.lsn, given.id));
   RETURN place_before;
 END
 $function$;
@@ -6353,8 +6394,10 @@ BEGIN
     DELETE FROM outbox_home.outbox_held
     WHERE event_id = ANY (event_ids)
       AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING event_id)
-  SELECT ARRAY(TABLE deleted) INTO held_ids;
+    RETURNING slot_name, lsn, event_id),
+  remembered AS (
+    INSERT INTO outbox_home.outbox_held_discards SELECT * FROM deleted WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+  SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
      INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$outbox_home.outbox_discarded$name$)
@@ -6469,8 +6512,11 @@ BEGIN
   -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
     WITH discarded AS (
-      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
-    SELECT ARRAY(TABLE discarded) INTO resolved;
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
+      RETURNING slot_name, lsn, event_id),
+    remembered AS (
+      INSERT INTO outbox_home.outbox_held_discards SELECT * FROM discarded WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+    SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
@@ -7059,6 +7105,7 @@ AS $function$
     ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
     ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
     ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
+    ('function', 'outbox_cdc_discarded', 'text, pg_lsn, pg_lsn'),
     ('function', 'outbox_cdc_failed_events', 'text'),
     ('function', 'outbox_cdc_fallback', 'text, text, integer'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
@@ -7165,6 +7212,7 @@ AS $function$
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
     ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
     ('function', 'outbox_held_basis', 'boolean'),
+    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id'),
     ('function', 'outbox_held_problem', 'regclass'),
     ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
@@ -7359,7 +7407,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 28 -- of Outbox Connect
+  SELECT 29 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';

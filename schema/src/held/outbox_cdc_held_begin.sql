@@ -1,10 +1,21 @@
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
-LANGUAGE sql VOLATILE SECURITY DEFINER
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $function$
+DECLARE
+  passed_lsn pg_lsn;
+BEGIN
   INSERT INTO outbox_home.outbox_held_slots AS known (slot_name, relay_session) VALUES (slot, session)
-  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true;
+
+  -- Forgets the discards that nothing can repeat. The slot cannot repeat a change before its restart_lsn, but a spill
+  -- may have stored that change. A spill commits before it advances the slot, so the slot is read first.
+  SELECT restart_lsn INTO passed_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
+  DELETE FROM outbox_home.outbox_held_discards
+  WHERE slot_name = slot AND lsn < passed_lsn
+    AND NOT EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0);
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
-  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot.';
+  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot, and forgets the discards that the slot has passed.';

@@ -45,7 +45,12 @@ BEGIN
     column_names, column_types, column_texts, bytes)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
-  FROM given WHERE old_place IS NULL;
+  FROM given
+  WHERE old_place IS NULL
+    -- An operator can have discarded the event since the relay looked.
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held_discards AS discard
+      WHERE (discard.slot_name, discard.lsn, discard.event_id) = (slot, given.lsn, given.id));
   RETURN place_before;
 END
 $function$;

@@ -12,8 +12,10 @@ BEGIN
     DELETE FROM outbox_home.outbox_held
     WHERE event_id = ANY (event_ids)
       AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING event_id)
-  SELECT ARRAY(TABLE deleted) INTO held_ids;
+    RETURNING slot_name, lsn, event_id),
+  remembered AS (
+    INSERT INTO outbox_home.outbox_held_discards SELECT * FROM deleted WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+  SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
      INSERT INTO %s SELECT $2, id FROM marked ON CONFLICT DO NOTHING', outbox, $name$outbox_home.outbox_discarded$name$)

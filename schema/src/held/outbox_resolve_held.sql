@@ -12,8 +12,11 @@ BEGIN
   -- An event that waits for its topic is resolved only by its ID.
   IF discard THEN
     WITH discarded AS (
-      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids) RETURNING event_id)
-    SELECT ARRAY(TABLE discarded) INTO resolved;
+      DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
+      RETURNING slot_name, lsn, event_id),
+    remembered AS (
+      INSERT INTO outbox_home.outbox_held_discards SELECT * FROM discarded WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+    SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false

@@ -69,3 +69,13 @@ COMMENT ON TABLE outbox_held_slots IS 'Private: the slots whose connectors have 
 COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
+
+CREATE TABLE outbox_held_discards (
+  slot_name text NOT NULL,
+  lsn pg_lsn NOT NULL,
+  event_id uuid NOT NULL,
+  PRIMARY KEY (slot_name, lsn, event_id)
+);
+
+COMMENT ON TABLE outbox_held_discards IS
+  'Private: the discarded events that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
