@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.connect.errors.ConnectException;
+import org.outboxconnect.connect.internal.delivery.ChainProbe;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Reports;
@@ -24,7 +25,18 @@ final class PollingConfig extends RelaySettings {
   /** Of payloads, keys and headers. One more event may exceed it. */
   static final long MAX_BATCH_BYTES = 16L * 1024 * 1024;
 
-  static final ConfigDef CONFIG_DEF = addTo(DatabaseSettings.addTo(new ConfigDef()));
+  static final ConfigDef CONFIG_DEF =
+      addTo(DatabaseSettings.addTo(new ConfigDef()))
+          .define(
+              ChainProbe.ENABLED_KEY,
+              ConfigDef.Type.BOOLEAN,
+              true,
+              ConfigDef.Importance.LOW,
+              ChainProbe.ENABLED_DOC,
+              "SMTs and converters",
+              1,
+              ConfigDef.Width.SHORT,
+              "Probe failed events");
 
   /** The keys that Connect reads itself, and also passes to the connector. */
   private static final Pattern OF_CONNECT =

@@ -172,6 +172,10 @@ final class CdcSimulation {
     sometimes(6, this::repairTopics);
     inSomeSeeds(50, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
     inSomeSeeds(30, 2, worker::kill);
+    if (schedule.chance(40)) {
+      worker.chain.dropSeenEvents();
+      operator.beforeResolving = worker.chain::forget;
+    }
   }
 
   /** Each seed has only some kinds of fault, or they would hide each other's effects. */

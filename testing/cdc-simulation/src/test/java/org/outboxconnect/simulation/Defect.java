@@ -27,6 +27,7 @@ enum Defect {
   FORGETS_THE_HELD_AGGREGATES_AT_A_RESTART,
   NEVER_RETRIES_A_PARKED_EVENT,
   HOLDS_A_REPEATED_EVENT_FOR_THE_TOPIC_OF_A_LATER_ONE,
+  FORGETS_A_DISCARD,
   OVERLOOKS_FALLBACK_ROWS,
   DELETES_A_FALLBACK_ROW_WHEN_IT_IS_READ,
   CONFIRMS_WHAT_IT_HAS_ONLY_READ,
@@ -73,6 +74,11 @@ enum Defect {
   Object apply(StoreCalls.Call call) throws Throwable {
     Object[] arguments = call.arguments();
     switch (this) {
+      case FORGETS_A_DISCARD -> {
+        if (call.is(HeldStore.class, "discards")) {
+          return List.of();
+        }
+      }
       case CONFIRMS_BEFORE_A_HELD_ROW_IS_DURABLE -> {
         if (call.is(SlotStore.class, "standbyBehind")) {
           return Optional.empty();

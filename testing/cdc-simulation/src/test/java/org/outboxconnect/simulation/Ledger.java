@@ -34,6 +34,10 @@ final class Ledger {
   /** Exactly-once does not hide the duplicates of these. */
   private final Set<Event> mayRepeat = new HashSet<>();
 
+  /** The number of the latest task at each discard that no restore can have undone. */
+  private final Map<String, Integer> discardedDuringTask = new HashMap<>();
+
+  private int tasks;
   private int duplicates;
   private Tables checkedTables;
   private MemoryServer.SlotState checkedSlot;
@@ -75,9 +79,27 @@ final class Ledger {
     return event;
   }
 
-  void discarded(String id) {
+  /**
+   * @param isOnlyStreamed false if the event was also held as a fallback row
+   */
+  void discarded(String id, boolean isOnlyStreamed) {
     discarded.add(eventOf(id));
     mayBeOvertaken.add(eventOf(id));
+    if (isOnlyStreamed) {
+      discardedDuringTask.put(id, tasks);
+    }
+  }
+
+  void taskStarted() {
+    tasks++;
+  }
+
+  /** Only the task that ran during a discard may still send the event, in an automatic retry. */
+  void sent(String id) {
+    require(
+        discardedDuringTask.getOrDefault(id, tasks) == tasks,
+        "The discarded event #%d is sent",
+        Event.numberOf(id));
   }
 
   /** Kafka has refused an event while later ones were in flight. */
@@ -88,6 +110,7 @@ final class Ledger {
   /** Call it after the slot was dropped, or the server was replaced with an older copy. */
   void historyChanged() {
     gaps.historyChanged();
+    discardedDuringTask.clear();
     mayRepeat.addAll(everCommitted.values());
     undelivered.values().removeIf(commitLsn -> commitLsn >= server.flushedLsn());
     if (checkedSlot != null

@@ -1,5 +1,7 @@
 package org.outboxconnect.simulation;
 
+import java.util.HashSet;
+import java.util.Set;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
@@ -21,8 +23,31 @@ final class MemoryChain {
 
   private Outage outage = Outage.NONE;
 
+  /** The events that have passed a probe, if an SMT drops the IDs that it has seen; or null. */
+  private Set<Object> seenByProbes;
+
   MemoryChain(boolean canBeCopied) {
     this.canBeCopied = canBeCopied;
+  }
+
+  /** Makes an SMT drop an event that a probe has passed. */
+  void dropSeenEvents() {
+    seenByProbes = new HashSet<>();
+  }
+
+  boolean drops(SourceRecord record) {
+    return seenByProbes != null && seenByProbes.contains(idOf(record));
+  }
+
+  /** An operator clears the SMT's store before retrying an event. */
+  void forget(String id) {
+    if (seenByProbes != null) {
+      seenByProbes.remove(id);
+    }
+  }
+
+  private static Object idOf(SourceRecord record) {
+    return ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "id");
   }
 
   void set(Outage next) {
@@ -39,6 +64,9 @@ final class MemoryChain {
   }
 
   Diagnosis diagnose(SourceRecord record) {
+    if (seenByProbes != null && canBeCopied && passes(record) && idOf(record) != null) {
+      seenByProbes.add(idOf(record));
+    }
     if (!canBeCopied || passes(record)) {
       return Diagnosis.UNKNOWN;
     }

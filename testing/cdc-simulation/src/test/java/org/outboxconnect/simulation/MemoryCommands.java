@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
@@ -35,8 +36,17 @@ record MemoryCommands(MemoryServer server) {
   }
 
   void discard(String id) {
+    List<HeldStore.Discard> discards =
+        stoppedEvents().stream()
+            .filter(row -> row.id().equals(id) && !row.isFallbackRow())
+            .map(row -> new HeldStore.Discard(row.lsn(), UUID.fromString(id)))
+            .toList();
     resolve(id, row -> null);
-    server.update(tables -> tables.outbox.remove(id));
+    server.update(
+        tables -> {
+          tables.outbox.remove(id);
+          tables.discards.addAll(discards);
+        });
   }
 
   private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {

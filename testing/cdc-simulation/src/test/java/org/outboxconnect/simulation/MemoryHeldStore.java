@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -30,6 +31,13 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   public List<Long> heldAmong(long[] aggregates) throws SQLException {
     List<Long> held = rows().values().stream().map(HeldRow::aggregate).toList();
     return LongStream.of(aggregates).boxed().filter(held::contains).toList();
+  }
+
+  @Override
+  public List<Discard> discards(long firstLsn, long lastLsn) throws SQLException {
+    return store.connected().tables().discards.stream()
+        .filter(discard -> discard.lsn() >= firstLsn && discard.lsn() <= lastLsn)
+        .toList();
   }
 
   @Override
@@ -71,7 +79,10 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         before.held.keySet().stream()
             .filter(each -> isSameEvent(before.held.get(each), row))
             .findFirst();
-    if (known.isEmpty()) {
+    if (known.isEmpty()
+        && before.discards.contains(new Discard(row.lsn(), UUID.fromString(row.id())))) {
+      return;
+    } else if (known.isEmpty()) {
       after.held.put(
           sequence,
           new HeldRow(

@@ -72,6 +72,7 @@ final class MemoryProducer {
 
   void reportTo(SimulatedTask started) {
     task = started;
+    ledger.taskStarted();
   }
 
   String topicOf(SourceRecord record) {
@@ -100,6 +101,9 @@ final class MemoryProducer {
         ChangeInspector.field(ChangeInspector.field(record.value(), "after"), "aggregate_id");
     records.add(new Sent(record, broker.partitionOf(inspector.topic(record), (String) key)));
     schedule.note("send " + nameOf(record) + " with offset " + Position.of(record).commitLsn());
+    if (!ChangeEvents.isHeartbeat(record)) {
+      ledger.sent(inspector.eventId(record));
+    }
   }
 
   String nameOf(SourceRecord record) {

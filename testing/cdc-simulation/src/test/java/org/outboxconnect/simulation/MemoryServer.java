@@ -219,9 +219,18 @@ final class MemoryServer {
 
   /** The latest that {@code restart_lsn} can be: no transaction in the slot has written before. */
   long restartLsn() {
-    return commitsFrom(slot.confirmedLsn).stream()
+    return restartLsnOf(slot);
+  }
+
+  /** The same after a crash. PostgreSQL saves the slot whenever it raises {@code restart_lsn}. */
+  long savedRestartLsn() {
+    return slotOnDisk == null ? 0 : restartLsnOf(slotOnDisk);
+  }
+
+  private long restartLsnOf(SlotState state) {
+    return commitsFrom(state.confirmedLsn).stream()
         .mapToLong(commit -> commit.changes.get(0).lsn)
-        .reduce(slot.confirmedLsn, Math::min);
+        .reduce(state.confirmedLsn, Math::min);
   }
 
   /** The slot's reader gets the commits that end up to here. */

@@ -106,6 +106,9 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
             tables -> {
               tables.heldSession = session;
               tables.lastHeldBeforeSession = tables.lastHeld;
+              if (server.slot() != null && tables.spilled.isEmpty()) {
+                tables.discards.removeIf(discard -> discard.lsn() < server.savedRestartLsn());
+              }
             });
     return new MemoryHeldStore(this, session);
   }

@@ -115,7 +115,11 @@ final class MemoryTaskThread {
       return true;
     }
     stage = Stage.BETWEEN_RECORDS;
-    if (producer.hasFailed()) {
+    if (chain.drops(current)) {
+      schedule.note("an SMT drops " + producer.nameOf(current));
+      task.commitRecord(current, null);
+      return true;
+    } else if (producer.hasFailed()) {
       throw new Failed("Kafka has failed it");
     } else if (habits.describesTopics
         && described.add(producer.topicOf(current))

@@ -1,6 +1,7 @@
 package org.outboxconnect.simulation;
 
 import java.util.List;
+import java.util.function.Consumer;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.simulation.Schedule.Action;
@@ -14,6 +15,9 @@ final class Operator {
   private final Schedule schedule;
   private final Ledger ledger;
   private MemoryRecovery recovery;
+
+  /** Gets the ID of each event before it is resolved. */
+  Consumer<String> beforeResolving = id -> {};
 
   Operator(MemoryCopies copies, Schedule schedule, Ledger ledger) {
     this.copies = copies;
@@ -35,6 +39,7 @@ final class Operator {
   private boolean needsOperator(Tables.HeldRow row) {
     return row.state() == HeldState.PARKED
         && (!row.columns().texts().contains(Event.Payload.VALID.json)
+            || row.refusal() == Tables.Refusal.NONE // it was dropped after a probe
             || !server.retriesParkedEvents
             || row.failure().attempts() > ParkedRetries.MAX_RETRIES);
   }
@@ -44,6 +49,7 @@ final class Operator {
       return;
     }
     String id = schedule.oneOf(events).id();
+    beforeResolving.accept(id);
     String event = " #" + Event.numberOf(id);
     schedule.runOneOf(
         List.of(
@@ -53,8 +59,10 @@ final class Operator {
   }
 
   private void discard(String id) {
+    List<Tables.HeldRow> rows =
+        server.tables().held.values().stream().filter(row -> row.id().equals(id)).toList();
     commands.discard(id);
-    ledger.discarded(id);
+    ledger.discarded(id, rows.size() == 1 && !rows.get(0).isFallbackRow());
   }
 
   void recover() {

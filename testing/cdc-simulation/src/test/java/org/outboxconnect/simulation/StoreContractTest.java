@@ -186,6 +186,29 @@ abstract class StoreContractTest {
   }
 
   @Test
+  void should_remember_a_discard_by_its_lsn_until_the_slot_has_passed_it() throws Exception {
+    beginSession();
+    long ahead = store.slot().endOfWal() + 1_000_000_000;
+    HeldStore held = held();
+    held.append(List.of(queued(1, 1, A), queued(2, ahead, B)));
+    held.parkRefused(1, "order", "DataException");
+    held.parkRefused(2, "order", "DataException");
+    discard(event(1, Mode.TRANSIENT).id());
+    discard(event(2, Mode.TRANSIENT).id());
+    assertThat(held.discards(1, ahead)).hasSize(2);
+    assertThat(held.discards(2, ahead - 1)).isEmpty();
+
+    held.append(List.of(queued(2, ahead, B), queued(2, ahead + 8, B)));
+    assertThat(held.page(0))
+        .as("only the replay")
+        .extracting(HeldStore.Row::sequence)
+        .containsExactly(4L);
+
+    beginSession();
+    assertThat(held().discards(1, ahead)).extracting(HeldStore.Discard::lsn).containsExactly(ahead);
+  }
+
+  @Test
   void should_offer_a_parked_event_for_a_retry_and_count_its_failures() throws Exception {
     beginSession();
     HeldStore held = held();

@@ -87,6 +87,7 @@ final class Tables {
 
   final Map<String, OutboxRow> outbox = new LinkedHashMap<>();
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
+  final Set<HeldStore.Discard> discards = new HashSet<>();
   final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();
 
   /** The safety copies, by LSN. */
@@ -138,6 +139,7 @@ final class Tables {
     Tables copy = new Tables();
     copy.outbox.putAll(outbox);
     copy.held.putAll(held);
+    copy.discards.addAll(discards);
     copy.spilled.putAll(spilled);
     copy.copies.putAll(copies);
     copy.readFromLsn = readFromLsn;

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
+import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.postgres.Failures;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.connect.internal.delivery.policy.Observation;
@@ -155,10 +156,10 @@ final class Relay {
   }
 
   /** Parks a record that has failed the task. Without a session, the next task fails again. */
-  void parkRefused(SourceRecord record, String cause) {
+  void park(SourceRecord record, Culprit culprit) {
     Session current = session;
     if (current != null) {
-      current.parkRefused(record, cause);
+      current.park(record, culprit);
     }
   }
 

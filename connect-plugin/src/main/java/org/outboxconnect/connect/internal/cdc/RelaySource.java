@@ -14,6 +14,7 @@ import org.outboxconnect.connect.internal.cdc.change.PayloadFormats;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.config.Remedies;
+import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
 import org.outboxconnect.connect.internal.cdc.hold.Triage;
 import org.outboxconnect.connect.internal.delivery.Delivery;
@@ -126,7 +127,12 @@ final class RelaySource implements EventSource {
 
   @Override
   public void park(SourceRecord record, String cause, boolean isInChain) {
-    requireNonNull(running).relay.parkRefused(record, cause);
+    requireNonNull(running).relay.park(record, Culprit.failedWith(cause));
+  }
+
+  @Override
+  public void parkDropped(SourceRecord record) {
+    requireNonNull(running).relay.park(record, Culprit.DROPPED);
   }
 
   @Override

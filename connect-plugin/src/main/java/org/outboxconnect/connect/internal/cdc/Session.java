@@ -13,6 +13,7 @@ import org.outboxconnect.connect.internal.cdc.change.ChangeEvents;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.hold.Culprit;
 import org.outboxconnect.connect.internal.cdc.hold.HeldSince;
 import org.outboxconnect.connect.internal.cdc.hold.Holding;
 import org.outboxconnect.connect.internal.cdc.hold.Parking;
@@ -207,9 +208,9 @@ final class Session implements AutoCloseable {
   }
 
   /** Call it only before {@link #close}. */
-  void parkRefused(SourceRecord record, String cause) {
+  void park(SourceRecord record, Culprit culprit) {
     try {
-      requireNonNull(holding).parkRefused(record, cause);
+      requireNonNull(holding).park(record, culprit);
     } catch (SQLException e) {
       LOG.warn(
           "Cannot park the refused event, so the next task sends it again: SQLSTATE {}",

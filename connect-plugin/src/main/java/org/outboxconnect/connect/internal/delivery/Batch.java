@@ -17,7 +17,7 @@ final class Batch extends AbstractList<SourceRecord> {
 
   /** Is told on the task's thread how far Connect has got. It can throw to fail the task. */
   interface Follower {
-    void recordBegins();
+    void recordBegins(SourceRecord record);
 
     Next recordEnds(SourceRecord record);
 
@@ -132,7 +132,7 @@ final class Batch extends AbstractList<SourceRecord> {
           throw new NoSuchElementException();
         }
         SourceRecord record = records.get(taken++);
-        follower.recordBegins();
+        follower.recordBegins(record);
         current = record;
         return record;
       }

@@ -6,31 +6,41 @@ import java.io.InterruptedIOException;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.net.http.HttpTimeoutException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis.Kind;
 import org.outboxconnect.contract.internal.Causes;
-import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.smt.internal.row.GuardHost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tries each record on a new {@link ChainCopy}, in a thread that it can abandon. Thread-safe. */
+/**
+ * Tries records on a {@link ChainCopy}, in a thread that it can abandon. It keeps that copy until
+ * the task stops, because closing an SMT can close what all its instances share. Only a copy that
+ * hangs is replaced. Thread-safe.
+ */
 final class ChainCopies implements ChainProbe {
 
   private static final Logger LOG = LoggerFactory.getLogger(ChainCopies.class);
   private static final long MAX_MILLIS = 10_000;
 
-  /** A plugin that hangs keeps its thread. */
+  /** Connect waits 5 seconds for a task to stop. */
+  private static final long CLOSE_MILLIS = 1_000;
+
+  /** A plugin that hangs keeps its thread, so this limits the replacements. */
   private static final int MAX_THREADS = 16;
 
   private static final Diagnosis HANGS = new Diagnosis("TimeoutException", Kind.UNREACHABLE);
@@ -47,11 +57,21 @@ final class ChainCopies implements ChainProbe {
 
   private final ConnectorModel connector;
   private final Executor background;
-  private final Semaphore threads = new Semaphore(MAX_THREADS);
+  private final boolean isEnabled;
+
+  /** Gives the probes their turns. It is fair, so that a diagnosis waits for only one probe. */
+  private final Lock turn = new ReentrantLock(true);
+
+  /** The last one is in use, and the others have hung. */
+  private final List<ProbeThread> threads = new ArrayList<>();
+
+  private boolean isClosed;
 
   ChainCopies(ConnectorModel connector, Executor background) {
     this.connector = connector;
     this.background = background;
+    this.isEnabled =
+        !connector.setting(ChainProbe.ENABLED_KEY, "").strip().equalsIgnoreCase("false");
   }
 
   @Override
@@ -62,20 +82,42 @@ final class ChainCopies implements ChainProbe {
 
   @Override
   public Diagnosis diagnose(SourceRecord record) {
-    if (!threads.tryAcquire()) {
+    try {
+      if (!isEnabled || !turn.tryLock(MAX_MILLIS, TimeUnit.MILLISECONDS)) {
+        return Diagnosis.UNKNOWN;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
       return Diagnosis.UNKNOWN;
     }
-    var result = new AtomicReference<>(Diagnosis.UNKNOWN);
-    Runnable attempt =
-        () -> {
-          try {
-            tryOnCopy(record, result::set);
-          } finally {
-            threads.release();
-          }
-        };
-    Daemons.runAndWait("outbox-diagnosis", attempt, MAX_MILLIS);
-    return requireNonNull(result.get());
+    try {
+      var result = new AtomicReference<>(Diagnosis.UNKNOWN);
+      SourceRecord unchanged = RecordCopies.of(record); // a probe that hangs outlives this call
+      idleThread()
+          .ifPresent(
+              thread -> thread.runAndWait(copy -> tryOn(copy, unchanged, result::set), MAX_MILLIS));
+      return requireNonNull(result.get());
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  /** The thread in use, or its replacement if it hangs. Empty if all of them hang. */
+  private synchronized Optional<ProbeThread> idleThread() {
+    if (isClosed) {
+      return Optional.empty();
+    }
+    boolean needsReplacement = threads.isEmpty() || threads.get(threads.size() - 1).isBusy();
+    if (needsReplacement && threads.size() < MAX_THREADS) {
+      threads.add(new ProbeThread(connector));
+    }
+    return threads.stream().filter(thread -> !thread.isBusy()).reduce((earlier, later) -> later);
+  }
+
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    threads.forEach(thread -> thread.close(CLOSE_MILLIS / threads.size()));
   }
 
   /**
@@ -84,9 +126,9 @@ final class ChainCopies implements ChainProbe {
    *
    * @param soFar gets what holds if the attempt is abandoned
    */
-  private void tryOnCopy(SourceRecord record, Consumer<Diagnosis> soFar) {
+  private static void tryOn(ChainCopy copy, SourceRecord record, Consumer<Diagnosis> soFar) {
     GuardHost.setForThread(new GuardHost(true, row -> {}, ""));
-    try (ChainCopy copy = new ChainCopy(connector)) {
+    try {
       copy.configure();
       soFar.accept(HANGS);
       Diagnosis first = attempt(copy, record);
@@ -98,7 +140,9 @@ final class ChainCopies implements ChainProbe {
   }
 
   private static Diagnosis attempt(ChainCopy copy, SourceRecord record) {
-    return copy.failureOf(record).map(ChainCopies::diagnosisOf).orElse(Diagnosis.UNKNOWN);
+    return copy.failureOf(RecordCopies.of(record))
+        .map(ChainCopies::diagnosisOf)
+        .orElse(Diagnosis.UNKNOWN);
   }
 
   private static Diagnosis diagnosisOf(Throwable error) {

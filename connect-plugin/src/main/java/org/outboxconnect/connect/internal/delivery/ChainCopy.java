@@ -1,6 +1,8 @@
 package org.outboxconnect.connect.internal.delivery;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,12 +36,22 @@ final class ChainCopy implements AutoCloseable {
   /** Returns null for a record that it drops. */
   private interface Step extends BiFunction<SourceRecord, Headers, @Nullable SourceRecord> {}
 
+  /** Creates and configures one plugin, and adds its step. */
+  private interface Setup {
+    void run() throws ReflectiveOperationException;
+  }
+
   private final ConnectorModel connector;
+  private final Deque<Setup> missing = new ArrayDeque<>();
   private final List<Object> plugins = new ArrayList<>();
   private final List<Step> steps = new ArrayList<>();
 
   ChainCopy(ConnectorModel connector) {
     this.connector = connector;
+    connector.transforms().forEach(smt -> missing.add(() -> addSmt(smt)));
+    missing.add(this::addHeaderConverter);
+    missing.add(() -> addConverter("key.converter", true));
+    missing.add(() -> addConverter("value.converter", false));
   }
 
   Optional<Throwable> failureOf(SourceRecord given) {
@@ -55,13 +67,22 @@ final class ChainCopy implements AutoCloseable {
     }
   }
 
+  /**
+   * Creates the plugins that are missing. After a failure, the next call begins with the plugin
+   * that has failed. That instance is dropped without being closed, because closing it could break
+   * the instances that Connect is using.
+   */
   void configure() throws ReflectiveOperationException {
-    for (Plugin smt : connector.transforms()) {
-      addSmt(smt);
+    while (!missing.isEmpty()) {
+      int configured = plugins.size();
+      try {
+        missing.getFirst().run();
+      } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
+        plugins.subList(configured, plugins.size()).clear();
+        throw e;
+      }
+      missing.removeFirst();
     }
-    addHeaderConverter();
-    addConverter("key.converter", true);
-    addConverter("value.converter", false);
   }
 
   @SuppressWarnings("unchecked") // as in Connect

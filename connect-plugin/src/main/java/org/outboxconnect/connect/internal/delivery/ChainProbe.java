@@ -5,11 +5,21 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 
 /** Tries a record on the connector's SMTs and converters, without sending it. */
-interface ChainProbe {
+public interface ChainProbe {
 
-  /** Blocks for at most ten seconds. */
+  /** The setting of both connectors that turns these probes off. */
+  String ENABLED_KEY = "chain.probes.enabled";
+
+  /** Its description. */
+  String ENABLED_DOC =
+      "Whether the task passes a failed event through a second instance of each SMT and converter, to name the exception and to learn when a retry can succeed. Turn it off if a plugin has side effects, or allows only one instance.";
+
+  /** Blocks for at most ten seconds, after waiting as long for another probe. */
   Diagnosis diagnose(SourceRecord record);
 
   /** Completes with false if the record certainly fails. It does not block. */
   CompletableFuture<Boolean> mayPass(SourceRecord record);
+
+  /** Closes the SMTs and converters that it has created. Call it when the task stops. */
+  default void close() {}
 }

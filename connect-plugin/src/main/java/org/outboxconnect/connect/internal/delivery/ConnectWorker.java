@@ -107,6 +107,16 @@ final class ConnectWorker {
     return hasSkippedCurrent && isTaskThread() && unfinished() != null;
   }
 
+  /** Whether an SMT has just dropped this record, without an exception. */
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  boolean hasDropped(SourceRecord record) {
+    return link != null
+        && !link.hasSentRecord()
+        && isTaskThread()
+        && unfinished() == record
+        && !isSkipping();
+  }
+
   /** The record that Connect is sending, or at which it has failed. */
   @Nullable SourceRecord unfinished() {
     Batch last = batch;

@@ -48,6 +48,8 @@ public final class Delivery {
   private final SendGate gate;
   private final TopicWatch topics;
   private final StallMeter stalls;
+  private final ChainInput input;
+  private final ProbedEvents probed;
   private final Sending sending;
 
   /**
@@ -84,7 +86,10 @@ public final class Delivery {
             outside.ticker());
     this.topics = new TopicWatch(connector, outside, history, deliveries, gate::forgetAcceptedSize);
     this.stalls = new StallMeter(gate, inspector, topics, outside);
-    this.sending = new Sending(gate, inspector, source, supervisor, deliveries, outside);
+    this.input = new ChainInput(!connector.hasOnlyKnownSmts());
+    this.probed = new ProbedEvents(resumes ? history : History.NONE, inspector);
+    this.sending =
+        new Sending(gate, inspector, source, supervisor, deliveries, input, probed, outside);
     apply(history);
     outside.timers().repeat(1, () -> supervisor.watch(stalls.measure()));
     outside.timers().repeat(TopicWatch.REFRESH_SECONDS, topics::refresh);
@@ -117,7 +122,10 @@ public final class Delivery {
 
   private void apply(History history) {
     long recently = outside.ticker().epochMillis() - RECENT_MILLIS;
-    gate.isolate(this::isSuspect, history.topicsWith(History.Fault.REFUSING, recently));
+    // A probed event goes alone, so that nothing has overtaken it if it has to be parked.
+    gate.isolate(
+        record -> isSuspect(record) || probed.contains(record),
+        history.topicsWith(History.Fault.REFUSING, recently));
     topics.notCreated(history.topicsWith(History.Fault.MISSING, recently));
     if (resumes && !source.resends()) {
       gate.assumeNothing(topics);
@@ -152,6 +160,9 @@ public final class Delivery {
 
   /** Completes with false if a parked event would certainly fail in an SMT or a converter again. */
   public CompletableFuture<Boolean> probe(SourceRecord record) {
+    if (!source.resends()) {
+      probed.add(record);
+    }
     return outside.chain().mayPass(record);
   }
 
@@ -240,6 +251,7 @@ public final class Delivery {
       return;
     }
     deliveries.eventAcknowledged(metadata.topic());
+    probed.remove(record);
     if (deliveries.hasSkipped()) {
       deliveries.forgetSkipped(inspector.topic(record));
     }
@@ -263,9 +275,11 @@ public final class Delivery {
     TaskEnd end = new TaskEnd(connector, gate, inspector, topics, outside);
     try {
       if (resumes && !supervisor.hasGivenUp()) {
-        resumeAfter(end.find(sending.refusedAlone(), deliveries.passed(), source));
+        input.restore();
+        resumeAfter(end.find(sending, deliveries.passed(), source));
       }
     } finally {
+      outside.chain().close();
       outside.timers().close();
     }
     if (!supervisor.hasGivenUp()) {
@@ -296,6 +310,8 @@ public final class Delivery {
       source.park(record, failed.diagnosis().cause(), true);
     } else if (observation instanceof Observation.RecordRefused refused) {
       source.park(record, refused.cause(), false);
+    } else if (observation instanceof Observation.DroppedAfterProbe) {
+      source.parkDropped(record);
     }
   }
 

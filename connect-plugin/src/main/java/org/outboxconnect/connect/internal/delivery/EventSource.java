@@ -33,6 +33,12 @@ public interface EventSource {
    */
   void park(SourceRecord record, String cause, boolean isInChain);
 
+  /**
+   * Parks an event that an SMT has dropped after a probe, and holds only its aggregate. A relay
+   * that {@link #resends} never gets this call, because it parks every event that stays dropped.
+   */
+  default void parkDropped(SourceRecord record) {}
+
   /** The end of the error message about a record that Kafka has refused while it was alone. */
   String remedyAfterRefusal();
 }

@@ -20,12 +20,14 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
  * <p>During an upgrade, a connector and its tasks can be of different releases. So the history
  * takes the place of the topics in a request whose topics earlier tasks ignore, and which earlier
  * connectors pass on unchanged. Its items are separated by commas: {@code history}, the failures,
- * and then {@code suspect-TOPIC-EVENT} or {@code FAULT-MILLIS-REPLICAS-TOPIC}.
+ * and then {@code diagnosed-EVENT}, {@code suspect-TOPIC-EVENT} or {@code
+ * FAULT-MILLIS-REPLICAS-TOPIC}.
  */
 final class HistoryText {
 
   private static final Pattern START = Pattern.compile("history,(\\d{1,2})(?=,|$)");
   private static final Pattern SUSPECT = Pattern.compile("suspect-(\\w+)-(\\w+)");
+  private static final Pattern DIAGNOSED = Pattern.compile("diagnosed-(\\w+)");
   private static final Pattern NOTE =
       Pattern.compile(
           "(STALLED|UNWRITABLE|MISPREDICTED|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
@@ -46,6 +48,7 @@ final class HistoryText {
   /** The oldest notes are left out if there are too many. */
   static RestartRequest write(History history, long nowMillis) {
     List<String> items = new ArrayList<>();
+    history.diagnosed().forEach(hash -> items.add("diagnosed-" + hash));
     history.suspects().byTopic().entrySet().stream()
         .limit(MAX_SUSPECTS)
         .forEach(each -> items.add("suspect-" + each.getKey() + "-" + each.getValue()));
@@ -85,18 +88,23 @@ final class HistoryText {
         request.windows(),
         parts.notes,
         isRecent ? new Suspects(parts.suspects) : Suspects.NONE,
+        List.copyOf(parts.diagnosed),
         isRecent ? parts.failures : 0);
   }
 
   private static final class Parts {
     final Map<String, Note> notes = new HashMap<>();
     final Map<String, String> suspects = new HashMap<>();
+    final List<String> diagnosed = new ArrayList<>();
     int failures;
 
     void addItem(String item) {
       Matcher suspect = SUSPECT.matcher(item);
       Matcher note = NOTE.matcher(item);
-      if (suspect.matches()) {
+      Matcher event = DIAGNOSED.matcher(item);
+      if (event.matches()) {
+        diagnosed.add(event.group(1));
+      } else if (suspect.matches()) {
         suspects.put(suspect.group(1), suspect.group(2));
       } else if (note.matches()) {
         notes.put(

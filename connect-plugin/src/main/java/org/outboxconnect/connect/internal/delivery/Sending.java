@@ -30,6 +30,8 @@ final class Sending implements Batch.Follower {
   private final Deliveries deliveries;
   private final ConnectWorker worker;
   private final ChainProbe chain;
+  private final ChainInput input;
+  private final ProbedEvents probed;
   private final Ticker ticker;
   private final long startNanos;
 
@@ -37,6 +39,7 @@ final class Sending implements Batch.Follower {
   private double errorsBefore = Double.NaN;
 
   private volatile ProducerLink.@Nullable Refused refusedAlone;
+  private volatile @Nullable SourceRecord droppedAfterProbe;
 
   Sending(
       SendGate gate,
@@ -44,6 +47,8 @@ final class Sending implements Batch.Follower {
       EventSource source,
       Supervisor supervisor,
       Deliveries deliveries,
+      ChainInput input,
+      ProbedEvents probed,
       Surroundings outside) {
     this.gate = gate;
     this.inspector = inspector;
@@ -52,6 +57,8 @@ final class Sending implements Batch.Follower {
     this.deliveries = deliveries;
     this.worker = outside.worker();
     this.chain = outside.chain();
+    this.input = input;
+    this.probed = probed;
     this.ticker = outside.ticker();
     this.startNanos = ticker.nanos();
   }
@@ -92,14 +99,21 @@ final class Sending implements Batch.Follower {
   }
 
   @Override
-  public void recordBegins() {
+  public void recordBegins(SourceRecord record) {
+    input.remember(record);
     worker.recordBegins();
   }
 
   @Override
   public Batch.Next recordEnds(SourceRecord record) {
     worker.recordEnds();
-    if (!worker.isSkipping()) {
+    if (isDroppedAfterProbe(record)) {
+      droppedAfterProbe = record;
+      // The offset of the next record would let the slot pass this one.
+      throw new ConnectException(
+          "An SMT dropped %s, which a probe had passed through the SMTs before. The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list]"
+              .formatted(inspector.describe(record)));
+    } else if (!worker.isSkipping()) {
       return Batch.Next.CONTINUE;
     } else if (!source.resends()) {
       // The offset of the next record would let the slot pass this one.
@@ -111,7 +125,17 @@ final class Sending implements Batch.Follower {
     return Batch.Next.END_BATCH;
   }
 
+  private boolean isDroppedAfterProbe(SourceRecord record) {
+    return !source.resends() && worker.hasDropped(record) && probed.contains(record);
+  }
+
+  /** The record whose drop has made the task fail, if any. */
+  @Nullable SourceRecord droppedAfterProbe() {
+    return droppedAfterProbe;
+  }
+
   private Refusal afterSkip(SourceRecord record) {
+    input.restore();
     if (worker.hasClosedProducer()) {
       return Refusal.CANCELLED;
     }
@@ -173,10 +197,13 @@ final class Sending implements Batch.Follower {
     return refusedAlone;
   }
 
-  /** Connect reports a record in flight without metadata. A skipped one is settled at its end. */
+  /**
+   * Connect reports a record in flight without metadata. A skipped one is settled at its end, and
+   * one that was dropped after a probe is never settled.
+   */
   void unsent(SourceRecord record) {
     worker.recordIsUnsent();
-    if (!worker.isSkipping()) {
+    if (!worker.isSkipping() && !isDroppedAfterProbe(record)) {
       boolean isSmall = inspector.size(record) <= TopicLimits.SMALL;
       settle(record, null, source.resends() ? worker.takeRefusal(isSmall) : null);
     }

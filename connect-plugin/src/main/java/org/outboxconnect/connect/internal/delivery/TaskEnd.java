@@ -26,17 +26,16 @@ record TaskEnd(
     static final Cause NONE = new Cause(Observation.NOTHING, null);
   }
 
-  /**
-   * Asks Kafka, and tries the failed record again, so it can block.
-   *
-   * @param refusedAlone the refusal that the task has turned into its own error, if any
-   */
-  Cause find(ProducerLink.@Nullable Refused refusedAlone, Passed passed, EventSource source) {
+  /** Asks Kafka, and tries the failed record again, so it can block. */
+  Cause find(Sending sending, Passed passed, EventSource source) {
     ConnectWorker worker = outside.worker();
     ProducerLink link = worker.link;
-    ProducerLink.Refused refused = link == null ? refusedAlone : link.refused();
+    ProducerLink.Refused refused = link == null ? sending.refusedAlone() : link.refused();
+    SourceRecord dropped = sending.droppedAfterProbe();
     SourceRecord unfinished = worker.unfinished();
-    if (refused != null) {
+    if (dropped != null) {
+      return new Cause(new Observation.DroppedAfterProbe(inspector.nameOf(dropped)), dropped);
+    } else if (refused != null) {
       return ofRefusal(refused);
     } else if (link == null) {
       return Cause.NONE;

@@ -12,7 +12,7 @@ final class FakeEvents implements EventInspector {
   /** Of a worker that skips nothing. */
   record Follower(SendGate gate) implements Batch.Follower {
     @Override
-    public void recordBegins() {}
+    public void recordBegins(SourceRecord record) {}
 
     @Override
     public Batch.Next recordEnds(SourceRecord record) {

@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -32,7 +33,12 @@ class HistoryTextTest {
     }
     History history =
         new History(
-            Origin.METRICS, Map.of("t", 4_096L), notes, new Suspects(Map.of("1f", "all")), 3);
+            Origin.METRICS,
+            Map.of("t", 4_096L),
+            notes,
+            new Suspects(Map.of("1f", "all")),
+            List.of("2e", "3d"),
+            3);
 
     assertThat(read(HistoryText.write(history, NOW).text())).isEqualTo(history);
   }
@@ -47,7 +53,9 @@ class HistoryTextTest {
     }
 
     String text =
-        HistoryText.write(new History(Origin.FAULT, windows, notes, Suspects.NONE, 0), NOW).text();
+        HistoryText.write(
+                new History(Origin.FAULT, windows, notes, Suspects.NONE, List.of(), 0), NOW)
+            .text();
 
     assertThat(text).hasSizeLessThan(8_000);
     assertThat(read(text).topics()).containsKey("t".repeat(240) + 199);

@@ -7,23 +7,30 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.connect.connector.ConnectRecord;
+import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.transforms.Transformation;
 
 /**
  * A user's SMT that fails for some words, and for every event while the file "outage" exists. With
- * the setting "topic", it fails only for that topic.
+ * the setting "topic", it fails only for that topic. The setting "habit" gives it a side effect.
  */
 public final class FailingSmt<R extends ConnectRecord<R>> implements Transformation<R> {
 
   private static final AtomicInteger FLAKY_CALLS = new AtomicInteger();
 
+  private static final Set<Object> SEEN_IDS = ConcurrentHashMap.newKeySet();
+  private static volatile boolean isPoolOpen;
+
+  private String habit;
   private Path outage;
   private Object topic;
 
@@ -31,10 +38,38 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
   public void configure(Map<String, ?> settings) {
     outage = Path.of(String.valueOf(settings.get("outage")));
     topic = settings.get("topic");
+    habit = String.valueOf(settings.get("habit"));
+    isPoolOpen = true;
   }
 
   @Override
   public R apply(R record) {
+    if (habit.equals("wraps-in-place")) {
+      wrapInPlace(record);
+      return record;
+    } else if (habit.equals("shares-a-pool") && !isPoolOpen) {
+      throw new IllegalStateException("Another instance has closed the pool");
+    }
+    if (habit.equals("shares-a-pool")
+        && Thread.currentThread().getName().equals("outbox-diagnosis")) {
+      var unused = outage.resolveSibling("probe-" + System.nanoTime()).toFile().mkdir();
+    }
+    R passed = failIfDue(record);
+    boolean isEvent = record.value() instanceof String;
+    if (habit.equals("drops-seen-ids") && isEvent) {
+      return SEEN_IDS.add(record.headers().lastWithName("id").value()) ? passed : null;
+    }
+    return passed;
+  }
+
+  private void wrapInPlace(R record) {
+    if (record.value() instanceof Struct change && change.schema().field("after") != null) {
+      Struct row = change.getStruct("after");
+      row.put("payload", "[" + row.get("payload") + "]");
+    }
+  }
+
+  private R failIfDue(R record) {
     if (!(record.value() instanceof String value)
         || (topic != null && !topic.equals(record.topic()))) {
       return record;
@@ -63,7 +98,9 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
   }
 
   @Override
-  public void close() {}
+  public void close() {
+    isPoolOpen = false;
+  }
 
   /** A plugin path with this SMT. */
   static Path pluginFolder() {

@@ -9,6 +9,7 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**

@@ -12,6 +12,7 @@ import org.apache.kafka.common.config.ConfigDef.Validator;
 import org.apache.kafka.common.config.ConfigDef.Width;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.delivery.ChainProbe;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.header.SendTimes;
 
@@ -134,6 +135,7 @@ public final class CdcConfig {
         true,
         null,
         "Whether to check with probe rows that the slot carries the rows of each outbox. Turn it off if another program reads the outbox from the WAL and cannot ignore them.");
+    tuning.add(ChainProbe.ENABLED_KEY, ConfigDef.Type.BOOLEAN, true, null, ChainProbe.ENABLED_DOC);
     tuning.add(
         "poll.interval.ms",
         ConfigDef.Type.LONG,

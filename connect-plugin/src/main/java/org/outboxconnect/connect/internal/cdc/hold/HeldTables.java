@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -102,6 +103,31 @@ final class HeldTables {
       }
     }
     return held;
+  }
+
+  /**
+   * The discards that may concern these events. Call it after {@link #heldAmong}, so that an event
+   * which an operator discards in between is found by one of the two.
+   */
+  Set<HeldStore.Discard> discardsNear(List<Triage.@Nullable Event> events) throws SQLException {
+    List<HeldTable> used =
+        all().stream()
+            .map(release -> release.table)
+            .filter(table -> table.lastSequence > 0)
+            .toList();
+    if (used.isEmpty()) {
+      return Set.of();
+    }
+    LongSummaryStatistics lsns =
+        events.stream()
+            .filter(event -> event != null && !event.isFallbackRow())
+            .mapToLong(event -> requireNonNull(event).position().lsn())
+            .summaryStatistics();
+    Set<HeldStore.Discard> discards = new HashSet<>();
+    for (HeldTable table : lsns.getCount() == 0 ? List.<HeldTable>of() : used) {
+      discards.addAll(table.store.discards(lsns.getMin(), lsns.getMax()));
+    }
+    return discards;
   }
 
   /** For the first held event of an aggregate. */

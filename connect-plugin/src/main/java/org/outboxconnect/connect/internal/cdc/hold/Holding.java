@@ -247,18 +247,16 @@ public final class Holding {
   /**
    * Parks a record that has failed the task. The session ends, and the slot repeats a streamed one.
    */
-  public void parkRefused(SourceRecord record, String cause) throws SQLException {
+  public void park(SourceRecord record, Culprit culprit) throws SQLException {
     Triage.Event event = parking.triage.eventOf(record);
     if (event == null) {
       return;
     }
-    String explanation =
-        "sending it failed with %s. [Hint: see outboxctl parked list]".formatted(cause);
-    parking.report(event.id(), parking.triage.topicOf(event), Decision.park(cause, explanation));
+    parking.report(event.id(), parking.triage.topicOf(event), culprit.hold());
     boolean wasReleased =
-        state instanceof Releasing releasing && releasing.release.parkRefused(record, cause);
+        state instanceof Releasing releasing && releasing.release.park(record, culprit);
     if (!wasReleased) {
-      sorter.storeRefused(event, cause);
+      sorter.park(event, culprit);
     }
   }
 

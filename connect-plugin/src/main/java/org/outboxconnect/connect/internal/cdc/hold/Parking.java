@@ -21,11 +21,20 @@ public final class Parking {
   final Delivery delivery;
   final Counters counters;
   private final Set<String> logged = new HashSet<>();
+  private long omitted;
 
   public Parking(Triage triage, Delivery delivery, Counters counters) {
     this.delivery = delivery;
     this.triage = triage;
     this.counters = counters;
+  }
+
+  /** Logs that the slot has repeated a discarded event. For the task's thread. */
+  void reportOmitted(String eventId) {
+    if (omitted++ < MAX_LOGGED) {
+      LOG.info(
+          "Omitting event [{}], which the slot repeats and an operator has discarded", eventId);
+    }
   }
 
   /** Logs the first event that is held for each cause and topic. For the task's thread. */

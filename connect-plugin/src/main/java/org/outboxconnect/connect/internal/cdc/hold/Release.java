@@ -181,10 +181,10 @@ final class Release {
 
   /** Returns false if the record is not one of the page in flight. */
   @SuppressWarnings("ReferenceEquality") // two records can be equal
-  boolean parkRefused(SourceRecord record, String cause) throws SQLException {
+  boolean park(SourceRecord record, Culprit culprit) throws SQLException {
     for (Sent sent : inFlight) {
       if (sent.record == record) {
-        table.store.parkRefused(sent.sequence, sent.topic, cause);
+        culprit.recordIn(table.store, sent.sequence, sent.topic);
         return true;
       }
     }

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +17,8 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Divides a batch of records into those that can be sent and those that it stores as held.
+ * Divides a batch of records into those that can be sent and those that it stores as held. It omits
+ * the events that an operator has discarded, which the slot can repeat after a restart.
  *
  * <p>The slot repeats a streamed event after a crash, which corrects its order in the table; see
  * {@link Holding}. It does not repeat a fallback row, so nothing could correct an order that
@@ -64,6 +67,8 @@ final class Sorter {
     List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
+    // Once the session has caught up, it reads nothing that an earlier one can have held.
+    Set<HeldStore.Discard> discards = isPassAhead ? tables.discardsNear(events) : Set.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
     List<SourceRecord> sendable = new ArrayList<>(records.size());
     List<Flag> storedFlags = new ArrayList<>();
@@ -71,7 +76,9 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      if (event != null
+      if (event != null && isDiscarded(event, discards)) {
+        parking.reportOmitted(event.id());
+      } else if (event != null
           && decide(event, heldAggregates, isPassAhead) instanceof Decision.Hold hold) {
         boolean isNothingInFlight = isAllAcknowledged && sendable.isEmpty();
         if (mayHaveFallbackRowInFlight || (event.isFallbackRow() && !isNothingInFlight)) {
@@ -95,6 +102,13 @@ final class Sorter {
         sendable, !rows.isEmpty(), storedFlags, List.copyOf(records.subList(next, records.size())));
   }
 
+  private static boolean isDiscarded(Triage.Event event, Set<HeldStore.Discard> discards) {
+    return !discards.isEmpty()
+        && !event.isFallbackRow()
+        && discards.contains(
+            new HeldStore.Discard(event.position().lsn(), UUID.fromString(event.id())));
+  }
+
   private Decision decide(
       Triage.Event event, Map<Long, HeldTable> heldAggregates, boolean isPassAhead) {
     if (!heldAggregates.isEmpty() && heldAggregates.containsKey(event.aggregateHash())) {
@@ -113,10 +127,10 @@ final class Sorter {
   }
 
   /** Parks an event from the stream or a fallback row, which has failed the task. */
-  void storeRefused(Triage.Event event, String cause) throws SQLException {
+  void park(Triage.Event event, Culprit culprit) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);
     HeldTable table = tables.tableFor(row);
-    table.store.parkRefused(table.append(List.of(row)), row.topic(), cause);
+    culprit.recordIn(table.store, table.append(List.of(row)), row.topic());
   }
 
   private HeldStore.NewRow rowOf(Triage.Event event, Decision.Hold hold) {

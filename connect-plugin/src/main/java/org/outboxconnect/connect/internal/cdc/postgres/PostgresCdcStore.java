@@ -154,7 +154,10 @@ public final class PostgresCdcStore implements CdcStore {
         config.slot(),
         session);
     boolean canRetry = database.installationsWith("outbox_cdc_parked_event").contains(installation);
-    return new PostgresHeldStore(database, installation, config.slot(), session, canRetry);
+    boolean remembersDiscards =
+        database.installationsWith("outbox_cdc_discarded").contains(installation);
+    return new PostgresHeldStore(
+        database, installation, config.slot(), session, canRetry, remembersDiscards);
   }
 
   @Override

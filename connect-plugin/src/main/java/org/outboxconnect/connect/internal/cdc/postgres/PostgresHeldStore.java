@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
@@ -15,7 +16,12 @@ import org.outboxconnect.contract.internal.postgresql.PgOutput;
 
 /** The functions of one installation's {@code outbox_held}, where a sequence number is a place. */
 record PostgresHeldStore(
-    CdcConnection database, String installation, String slot, String session, boolean canRetry)
+    CdcConnection database,
+    String installation,
+    String slot,
+    String session,
+    boolean canRetry,
+    boolean remembersDiscards)
     implements HeldStore {
 
   private static final int PAGE_ROWS = 1_024;
@@ -55,6 +61,19 @@ record PostgresHeldStore(
         row -> row.getLong(1),
         slot,
         aggregates);
+  }
+
+  @Override
+  public List<Discard> discards(long firstLsn, long lastLsn) throws SQLException {
+    if (!remembersDiscards) {
+      return List.of();
+    }
+    return database.query(
+        "SELECT * FROM " + installation + ".outbox_cdc_discarded(?::text, ?::pg_lsn, ?::pg_lsn)",
+        row -> new Discard(row.getLong(1), row.getObject(2, UUID.class)),
+        slot,
+        PgOutput.lsnText(firstLsn),
+        PgOutput.lsnText(lastLsn));
   }
 
   @Override

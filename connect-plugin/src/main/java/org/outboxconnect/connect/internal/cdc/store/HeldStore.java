@@ -3,6 +3,7 @@ package org.outboxconnect.connect.internal.cdc.store;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -99,13 +100,20 @@ public interface HeldStore {
   /** Those of the aggregates that have rows. */
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
+  /** An event that an operator has discarded, as the slot would repeat it. */
+  record Discard(long lsn, UUID id) {}
+
+  /** The discards between two LSNs, inclusive. An older schema remembers none. */
+  List<Discard> discards(long firstLsn, long lastLsn) throws SQLException;
+
   /** Empty if the count is still the known one. */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
   /**
    * Appends events in one durable transaction, and returns the sequence number of the first. An
    * event that is already stored moves to the end instead. It keeps its number if it is a fallback
-   * row, or if an earlier session has stored a fallback row of its aggregate behind it.
+   * row, or if an earlier session has stored a fallback row of its aggregate behind it. A discarded
+   * event is not stored again.
    */
   long append(List<NewRow> rows) throws SQLException;
 

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What the earlier tasks of a connector have found. Each restart that a task requests passes all of
@@ -12,6 +13,7 @@ import java.util.TreeMap;
  *
  * @param windows the most bytes in flight, by topic
  * @param topics the latest fault of each topic that has had one
+ * @param diagnosed the hashes of the undelivered events that a diagnosis has run, the latest first
  * @param failures how many tasks in a row have failed without delivering or parking an event
  */
 public record History(
@@ -19,9 +21,14 @@ public record History(
     Map<String, Long> windows,
     Map<String, Note> topics,
     Suspects suspects,
+    List<String> diagnosed,
     int failures) {
 
-  public static final History NONE = new History(Origin.NONE, Map.of(), Map.of(), Suspects.NONE, 0);
+  public static final History NONE =
+      new History(Origin.NONE, Map.of(), Map.of(), Suspects.NONE, List.of(), 0);
+
+  /** The history has to fit a restart request. */
+  private static final int MAX_DIAGNOSED = 50;
 
   /** Why the previous task has asked for a successor. */
   public enum Origin {
@@ -90,33 +97,47 @@ public record History(
 
   /** Whether a delivered event can change it. */
   public boolean awaitsDelivery() {
-    return failures > 0 || !suspects.isEmpty();
+    return failures > 0 || !suspects.isEmpty() || !diagnosed.isEmpty();
   }
 
   /** After Kafka has acknowledged an event. */
   public History afterDelivery(Suspects.Event event) {
-    return new History(origin, windows, topics, suspects.without(event), 0);
+    return new History(
+        origin, windows, topics, suspects.without(event), diagnosedWithout(event), 0);
+  }
+
+  History withDiagnosed(Suspects.Event event) {
+    List<String> next =
+        Stream.concat(Stream.of(event.idHash()), diagnosedWithout(event).stream())
+            .limit(MAX_DIAGNOSED)
+            .toList();
+    return new History(origin, windows, topics, suspects, next, failures);
+  }
+
+  private List<String> diagnosedWithout(Suspects.Event event) {
+    String delivered = event.idHash();
+    return diagnosed.stream().filter(hash -> !hash.equals(delivered)).toList();
   }
 
   History withOrigin(Origin next) {
-    return new History(next, windows, topics, suspects, failures);
+    return new History(next, windows, topics, suspects, diagnosed, failures);
   }
 
   History withWindows(Map<String, Long> next) {
-    return new History(origin, next, topics, suspects, failures);
+    return new History(origin, next, topics, suspects, diagnosed, failures);
   }
 
   History withNote(Collection<String> noted, Note note) {
     Map<String, Note> next = new TreeMap<>(topics);
     noted.forEach(topic -> next.put(topic, note));
-    return new History(origin, windows, next, suspects, failures);
+    return new History(origin, windows, next, suspects, diagnosed, failures);
   }
 
   History withSuspects(Suspects next) {
-    return new History(origin, windows, topics, next, failures);
+    return new History(origin, windows, topics, next, diagnosed, failures);
   }
 
   History withFailures(int next) {
-    return new History(origin, windows, topics, suspects, next);
+    return new History(origin, windows, topics, suspects, diagnosed, next);
   }
 }

@@ -89,6 +89,9 @@ public sealed interface Observation {
   /** The same at a heartbeat. */
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
+  /** An SMT has dropped an event that a probe or a diagnosis had run before. */
+  record DroppedAfterProbe(Event event) implements Observation {}
+
   /** Kafka has refused a record for a reason in the record, which has failed the task. */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 

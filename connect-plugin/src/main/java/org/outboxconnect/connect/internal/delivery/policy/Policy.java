@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.policy.History.Fault;
 import org.outboxconnect.connect.internal.delivery.policy.History.Note;
 import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
+import org.outboxconnect.connect.internal.delivery.policy.Observation.DroppedAfterProbe;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.FailedAtEvent;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.FailedAtHeartbeat;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.MetricsMissing;
@@ -56,7 +57,13 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
     } else if (observation instanceof Skipped skipped) {
       return afterSkip(skipped);
     } else if (observation instanceof FailedAtEvent failed) {
-      return afterFailure(failed, history);
+      return afterFailure(failed, history.withDiagnosed(failed.event()));
+    } else if (observation instanceof DroppedAfterProbe dropped) {
+      return Verdict.restartNow(
+          Action.PARK,
+          history.withDiagnosed(dropped.event()).withFailures(0),
+          "An SMT dropped event [%s] for topic [%s], which a probe had passed through the SMTs before. The SMT may have taken it for a duplicate, so the event is parked."
+              .formatted(dropped.event().id(), dropped.event().topic()));
     } else if (observation instanceof FailedAtHeartbeat failed) {
       return afterOutage(
           history.withSuspects(Suspects.NONE),

@@ -24,7 +24,8 @@ public record Suspects(Map<String, String> byTopic) {
       return Integer.toHexString(topic.hashCode());
     }
 
-    private String idHash() {
+    /** What the history keeps of the ID. */
+    public String idHash() {
       return Integer.toHexString(id.hashCode());
     }
   }

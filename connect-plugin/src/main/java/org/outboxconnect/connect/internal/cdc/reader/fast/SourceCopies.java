@@ -10,7 +10,7 @@ import java.util.function.Function;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.connect.internal.cdc.change.CheckedStruct;
+import org.outboxconnect.connect.internal.CheckedStruct;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

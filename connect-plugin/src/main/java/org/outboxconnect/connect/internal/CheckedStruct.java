@@ -1,4 +1,4 @@
-package org.outboxconnect.connect.internal.cdc.change;
+package org.outboxconnect.connect.internal;
 
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;

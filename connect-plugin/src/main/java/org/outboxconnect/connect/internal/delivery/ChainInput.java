@@ -1,0 +1,36 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers the last record that Connect has taken as it was before the SMTs. Only that record can
+ * be diagnosed or parked, because an event that Kafka may refuse is the last one in flight.
+ */
+final class ChainInput {
+
+  private record Taken(SourceRecord record, SourceRecord copy) {}
+
+  private final boolean hasForeignSmts;
+  private volatile @Nullable Taken last;
+
+  /** Our own SMTs leave their input unchanged, so they need no copies. */
+  ChainInput(boolean hasForeignSmts) {
+    this.hasForeignSmts = hasForeignSmts;
+  }
+
+  /** Call it before Connect passes the record to the SMTs. */
+  void remember(SourceRecord record) {
+    if (hasForeignSmts) {
+      last = new Taken(record, RecordCopies.of(record));
+    }
+  }
+
+  /** Undoes what the SMTs have changed in the last record. */
+  void restore() {
+    Taken taken = last;
+    if (taken != null) {
+      RecordCopies.restore(taken.record, taken.copy);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+
+/**
+ * A {@link ChainCopy} with the one thread that calls it, as Connect calls its own SMTs on one
+ * thread. Its caller gives it one job at a time.
+ */
+final class ProbeThread {
+
+  private final ChainCopy copy;
+  private final ExecutorService thread =
+      Executors.newSingleThreadExecutor(Daemons.named("outbox-diagnosis"));
+  private volatile Future<?> lastJob = CompletableFuture.completedFuture(null);
+
+  ProbeThread(ConnectorModel connector) {
+    this.copy = new ChainCopy(connector);
+  }
+
+  /** Runs a job, and waits for it for at most this long. A job that hangs keeps the thread busy. */
+  void runAndWait(Consumer<ChainCopy> job, long maxMillis) {
+    try {
+      Future<?> running = thread.submit(() -> job.accept(copy));
+      lastJob = running;
+      running.get(maxMillis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | RejectedExecutionException | TimeoutException reportedByTheJob) {
+      // The job has told its caller what holds if it ends early.
+    }
+  }
+
+  boolean isBusy() {
+    return !lastJob.isDone();
+  }
+
+  /**
+   * Closes the copy and ends the thread. A copy that hangs is never closed, because it could return
+   * later, and then close what it shares with the SMTs of the next task.
+   */
+  void close(long maxMillis) {
+    if (!isBusy()) {
+      runAndWait(ChainCopy::close, maxMillis);
+    }
+    thread.shutdownNow();
+  }
+}

@@ -1,0 +1,92 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.connect.data.Field;
+import org.apache.kafka.connect.data.Struct;
+import org.apache.kafka.connect.header.ConnectHeaders;
+import org.apache.kafka.connect.header.Header;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.connect.internal.CheckedStruct;
+
+/**
+ * Copies records deeply. An SMT should not change its input, but some do. Without a copy, the task
+ * would store and probe the changed event, and each retry would change it once more.
+ */
+final class RecordCopies {
+
+  private RecordCopies() {}
+
+  /** Returns a record that shares nothing that an SMT can change. */
+  static SourceRecord of(SourceRecord record) {
+    ConnectHeaders headers = new ConnectHeaders();
+    for (Header header : record.headers()) {
+      headers.add(header.key(), copy(header.value()), header.schema());
+    }
+    return new SourceRecord(
+        record.sourcePartition(),
+        record.sourceOffset(),
+        record.topic(),
+        record.kafkaPartition(),
+        record.keySchema(),
+        copy(record.key()),
+        record.valueSchema(),
+        copy(record.value()),
+        record.timestamp(),
+        headers);
+  }
+
+  /**
+   * Undoes the changes to a record, with a copy from before them. The record keeps its identity, by
+   * which the gate and the relays know it.
+   */
+  static void restore(SourceRecord record, SourceRecord copy) {
+    restoreContent(record.key(), copy.key());
+    restoreContent(record.value(), copy.value());
+    record.headers().clear();
+    copy.headers().forEach(record.headers()::add);
+  }
+
+  /** The relays' keys and values are structs, bytes or immutable. */
+  private static void restoreContent(@Nullable Object changed, @Nullable Object before) {
+    if (changed instanceof Struct struct && before instanceof Struct original) {
+      copyFields(original, struct);
+    } else if (changed instanceof byte[] bytes && before instanceof byte[] original) {
+      System.arraycopy(original, 0, bytes, 0, original.length);
+    }
+  }
+
+  private static @Nullable Object copy(@Nullable Object value) {
+    if (value instanceof Struct struct) {
+      Struct copy = new CheckedStruct(struct.schema());
+      copyFields(struct, copy);
+      return copy;
+    } else if (value instanceof byte[] bytes) {
+      return bytes.clone();
+    } else if (value instanceof ByteBuffer buffer) {
+      return ByteBuffer.allocate(buffer.remaining()).put(buffer.duplicate()).flip();
+    } else if (value instanceof List<?> list) {
+      List<@Nullable Object> copy = new ArrayList<>();
+      list.forEach(element -> copy.add(copy(element)));
+      return copy;
+    } else if (value instanceof Map<?, ?> map) {
+      Map<@Nullable Object, @Nullable Object> copy = new LinkedHashMap<>();
+      map.forEach((key, element) -> copy.put(key, copy(element)));
+      return copy;
+    }
+    return value;
+  }
+
+  private static void copyFields(Struct from, Struct to) {
+    for (Field field : from.schema().fields()) {
+      Object value = from.getWithoutDefault(field.name());
+      if (value != null || field.schema().isOptional()) {
+        to.put(field, copy(value));
+      }
+    }
+  }
+}
