@@ -21,6 +21,9 @@ public final class Jdbc {
    */
   private static final String PERMANENT_STATES = "(28|3D|42|0A|22|XX|P0).*|23502|23514|58P01";
 
+  /** How long periodic work waits for a lock before it skips its round. */
+  public static final String PERIODIC_LOCK_TIMEOUT = "100ms";
+
   private Jdbc() {}
 
   /** Connects without DriverManager, which cannot see a plugin's driver. */
@@ -36,6 +39,16 @@ public final class Jdbc {
   public static boolean isTransient(SQLException failure) {
     return !String.valueOf(failure.getSQLState()).matches(PERMANENT_STATES)
         || Queries.isCollision(failure);
+  }
+
+  /** Whether a statement has failed because it did not get a lock in time. */
+  public static boolean isLockTimeout(SQLException failure) {
+    return "55P03".equals(failure.getSQLState());
+  }
+
+  /** Changes how long the session's later statements wait for a lock. */
+  public static void setLockTimeout(Connection connection, String timeout) throws SQLException {
+    Queries.run(connection, "SELECT pg_catalog.set_config('lock_timeout', ?, false)", timeout);
   }
 
   /** The first column of each row, without nulls. */

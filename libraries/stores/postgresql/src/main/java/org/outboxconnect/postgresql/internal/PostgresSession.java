@@ -39,17 +39,20 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * A commit waits for the disk and for synchronous standbys only if its transaction wrote WAL. An
-   * insert that is rolled back to a savepoint counts, and logical decoding discards it.
+   * A commit waits for the disk and for synchronous standbys only if its transaction wrote WAL. A
+   * write that is rolled back to a savepoint counts, and logical decoding discards it.
    */
-  private static final String FLUSH =
+  private static final String FLUSH = "BEGIN; SAVEPOINT flush; %s; ROLLBACK TO flush; COMMIT";
+
+  /** It needs no table, so no lock can delay it. */
+  private static final String WRITE_MESSAGE =
+      "SELECT pg_catalog.pg_logical_emit_message(true, 'outbox-flush', '')";
+
+  /** For a role that may not write messages. */
+  private static final String WRITE_ROW =
       """
-      BEGIN;
-      SAVEPOINT flush;
       INSERT INTO %s (event_id, aggregate_type, aggregate_id, reason, state)
-      VALUES (gen_random_uuid(), '', '', '', 'parked');
-      ROLLBACK TO flush;
-      COMMIT
+      VALUES (gen_random_uuid(), '', '', '', 'parked')
       """;
 
   /** While events are held back, because reading from the first position passes over them all. */
@@ -72,6 +75,7 @@ public final class PostgresSession implements StoreSession {
   private final Renewal renewal;
   private long nextCheckNanos;
   private long checksWhileHolding;
+  private boolean mayWriteMessages = true;
 
   PostgresSession(PostgresStore store, Connection connection, OutboxTable table)
       throws SQLException {
@@ -191,9 +195,23 @@ public final class PostgresSession implements StoreSession {
   }
 
   private boolean flush() throws SQLException {
+    if (mayWriteMessages) {
+      try {
+        return flush(WRITE_MESSAGE);
+      } catch (SQLException e) {
+        if (!Problem.concernsTable(e)) {
+          throw e;
+        }
+        mayWriteMessages = false;
+      }
+    }
+    return flush(WRITE_ROW.formatted(table.parked()));
+  }
+
+  private boolean flush(String write) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       try {
-        return statement.execute(FLUSH.formatted(table.parked()));
+        return statement.execute(FLUSH.formatted(write));
       } catch (SQLException e) {
         if (Problem.concernsTable(e)) {
           statement.execute("ROLLBACK"); // verify still needs the session
@@ -287,7 +305,7 @@ public final class PostgresSession implements StoreSession {
     if (!OutboxTable.find(connection, store.settings.table()).equals(Optional.of(table))) {
       throw table.replaced();
     }
-    registration.renew(connection, table, store);
+    registration.renewUnlessLocked(connection, table, store);
   }
 
   @Override

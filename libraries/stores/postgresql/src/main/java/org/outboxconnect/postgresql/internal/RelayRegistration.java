@@ -48,6 +48,27 @@ final class RelayRegistration {
     logged = warnings;
   }
 
+  /**
+   * Does the same, but skips this round if a table is locked. Reading and marking need none of the
+   * tables that registering uses, so they continue meanwhile.
+   */
+  void renewUnlessLocked(Connection connection, OutboxTable table, PostgresStore store)
+      throws SQLException {
+    Jdbc.setLockTimeout(connection, Jdbc.PERIODIC_LOCK_TIMEOUT);
+    try {
+      renew(connection, table, store);
+    } catch (SQLException e) {
+      if (!Jdbc.isLockTimeout(e)) {
+        throw e;
+      }
+      LOG.debug("Skipping a registration of the relay, because a table is locked", e);
+    } finally {
+      if (!connection.isClosed()) {
+        Jdbc.setLockTimeout(connection, SessionOptions.LOCK_TIMEOUT);
+      }
+    }
+  }
+
   /** The explicit topics that the write functions accept; none if the schema cannot tell. */
   static List<String> explicitTopics(Connection connection, OutboxTable table) throws SQLException {
     List<String> topics = new ArrayList<>();

@@ -22,7 +22,7 @@ public final class Reports extends PendingErrors {
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING
           .with("application_name", "outbox-reports")
-          .with("lock_timeout", "500ms");
+          .with("lock_timeout", Jdbc.PERIODIC_LOCK_TIMEOUT);
 
   /** The owner is checked because any role could create a function with this name. */
   private static final String HOMES =

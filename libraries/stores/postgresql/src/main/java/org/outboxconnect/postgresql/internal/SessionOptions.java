@@ -10,6 +10,9 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 /** The server and driver settings of a polling relay's connections. */
 public final class SessionOptions {
 
+  /** Reading and marking wait for as long as a lock lasts. */
+  static final String LOCK_TIMEOUT = "0";
+
   private static final int CONNECT_SECONDS = 10;
 
   /** After this much silence, the connection counts as broken. */
@@ -34,7 +37,7 @@ public final class SessionOptions {
           .with("enable_sort", "off")
           .with("enable_hashjoin", "off")
           .with("enable_mergejoin", "off")
-          .with("lock_timeout", "0");
+          .with("lock_timeout", LOCK_TIMEOUT);
 
   private SessionOptions() {}
 

@@ -120,6 +120,52 @@ class PostgresSessionIT {
     }
   }
 
+  @Test
+  void should_flush_while_the_parked_events_are_locked() throws Exception {
+    try (Connection connection = server.connect();
+        StoreSession session = openSession()) {
+      Queries.execute(connection, "BEGIN; LOCK outbox_parked");
+
+      assertFlushes(session, connection);
+    }
+  }
+
+  @Test
+  void should_flush_without_the_privilege_to_write_messages() throws Exception {
+    try (Connection connection = server.connect()) {
+      Queries.execute(
+          connection,
+          """
+          CREATE ROLE restricted LOGIN PASSWORD 'secret' IN ROLE pg_read_all_data, pg_write_all_data;
+          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO restricted;
+          DO $$ DECLARE overload regprocedure; BEGIN
+            FOR overload IN SELECT oid FROM pg_proc WHERE proname = 'pg_logical_emit_message' LOOP
+              EXECUTE format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', overload);
+            END LOOP;
+          END $$
+          """);
+      try (StoreSession session = openSession("restricted", "secret")) {
+        assertFlushes(session, connection);
+        assertFlushes(session, connection);
+      }
+    }
+  }
+
+  private static void assertFlushes(StoreSession session, Connection connection) throws Exception {
+    String before =
+        Queries.one(connection, "SELECT pg_current_wal_insert_lsn()", row -> row.getString(1));
+
+    session.mark(List.of(), true);
+
+    boolean isFlushed =
+        Queries.one(
+            connection,
+            "SELECT ?::pg_lsn < pg_current_wal_flush_lsn()",
+            row -> row.getBoolean(1),
+            before);
+    assertThat(isFlushed).isTrue();
+  }
+
   /** So it looks when a pooler gives the relay another server session. */
   @Test
   void should_notice_that_its_locks_are_gone_without_asking_for_a_share() throws Exception {
@@ -141,10 +187,14 @@ class PostgresSessionIT {
   }
 
   private StoreSession openSession() throws StoreException {
+    return openSession(server.user(), server.password());
+  }
+
+  private StoreSession openSession(String user, String password) throws StoreException {
     return Stores.forUrl(
             server.jdbcUrl(),
-            server.user(),
-            server.password(),
+            user,
+            password,
             "reader",
             new StoreSettings("outbox", Duration.ofSeconds(25), false, false, 1_000_000, 1_000))
         .open();
