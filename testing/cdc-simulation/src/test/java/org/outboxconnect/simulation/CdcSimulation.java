@@ -141,6 +141,7 @@ final class CdcSimulation {
     sometimes(2, server::checkpoint);
     sometimes(3, schedule.chance(60) ? operator::resolveEvent : operator::resolveEventThatNeedsIt);
     sometimes(3, this::repairTopics);
+    sometimes(4, this::releaseLock);
     sometimes(4, this::recover);
     sometimes(30, operator::continueRecovery);
     sometimes(1, operator::clearGap);
@@ -163,6 +164,7 @@ final class CdcSimulation {
     sometimes(10, this::recover);
     inSomeSeeds(50, 5, operator::interruptRecovery);
     inSomeSeeds(60, 3, operator::chooseCopyAfter);
+    inSomeSeeds(25, 2, this::lockTable);
     inSomeSeeds(60, 3, schedule.noted("10 seconds pass", () -> schedule.blockFor(10_000)));
   }
 
@@ -189,6 +191,7 @@ final class CdcSimulation {
     inSomeSeeds(30, 2, () -> breakTopic(Access.UNAVAILABLE));
     inSomeSeeds(40, 3, this::stallPartition);
     inSomeSeeds(15, 1, this::denyAllTopics);
+    inSomeSeeds(30, 3, this::lockTable);
     inSomeSeeds(30, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
     inSomeSeeds(
         30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
@@ -254,6 +257,16 @@ final class CdcSimulation {
     MemoryBroker.Stall stall = schedule.oneOf(List.of(MemoryBroker.Stall.values()));
     schedule.note("partition " + partition + " is " + stall);
     broker.stall(partition, stall);
+  }
+
+  private void lockTable() {
+    TableLocks.Table table = schedule.oneOf(List.of(TableLocks.Table.values()));
+    schedule.note("lock table " + table);
+    server.locks.lock(table);
+  }
+
+  private void releaseLock() {
+    server.locks.release().ifPresent(table -> schedule.note("unlock table " + table));
   }
 
   private String heartbeatTopic() {
@@ -351,6 +364,7 @@ final class CdcSimulation {
 
   private void drain() {
     schedule.note("the faults and the writers stop");
+    releaseLock();
     repairTopics();
     addOnlyHealthyWork();
     // Kafka cannot end a transaction that has a record for an unavailable partition.
@@ -404,6 +418,7 @@ final class CdcSimulation {
     if (!config.requiresExactlyOnce()) { // a transaction cannot end beside a stalled partition
       disruptions.add(() -> new StalledPartition(schedule, broker, worker, heartbeatTopic()));
     }
+    disruptions.add(() -> new LockedTable(schedule, server.locks));
     return disruptions;
   }
 

@@ -32,6 +32,7 @@ enum Defect {
   DELETES_A_FALLBACK_ROW_WHEN_IT_IS_READ,
   CONFIRMS_WHAT_IT_HAS_ONLY_READ,
   CONFIRMS_WITHOUT_A_RECORD_OF_IT,
+  CONFIRMS_ALTHOUGH_THE_CHECK_WAS_SKIPPED("although its check has been skipped"),
   SPILL_CONFIRMS_BEFORE_THE_STANDBY_HAS_THE_ROWS,
   STREAMS_BEFORE_ALL_COPIES_ARE_RESTORED,
   DELETES_A_COPY_WHOSE_OWN_LSN_IS_CONFIRMED,
@@ -159,6 +160,14 @@ enum Defect {
       case CONFIRMS_WITHOUT_A_RECORD_OF_IT -> {
         if (call.is(SlotStore.class, "recordConfirmation")) {
           return null;
+        }
+      }
+      case CONFIRMS_ALTHOUGH_THE_CHECK_WAS_SKIPPED -> {
+        if (call.is(CdcStore.class, "register")
+            && call.target() instanceof MemoryStore store
+            && store.isInPeriodicWork()) {
+          store.runUnlessLocked(store::register);
+          return MemoryStore.FINDINGS;
         }
       }
       case STREAMS_BEFORE_ALL_COPIES_ARE_RESTORED -> {

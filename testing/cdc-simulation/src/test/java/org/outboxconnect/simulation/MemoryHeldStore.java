@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+import org.outboxconnect.simulation.TableLocks.Table;
 import org.outboxconnect.simulation.Tables.HeldRow;
 import org.outboxconnect.simulation.Tables.Refusal;
 
@@ -19,7 +20,7 @@ import org.outboxconnect.simulation.Tables.Refusal;
 record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
 
   private NavigableMap<Long, HeldRow> rows() throws SQLException {
-    return store.connected().tables().held;
+    return store.using(Table.HELD).tables().held;
   }
 
   @Override
@@ -42,7 +43,10 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
 
   @Override
   public Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException {
-    long count = store.connected().tables().operatorChanges;
+    if (knownCount >= 0 && isLocked()) {
+      return Optional.empty();
+    }
+    long count = store.using(Table.HELD).tables().operatorChanges;
     if (count == knownCount) {
       return Optional.empty();
     }
@@ -53,13 +57,17 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
             topicsOf(row -> row.refusal() == Refusal.HOLDS_TOPIC)));
   }
 
+  private boolean isLocked() throws SQLException {
+    return !store.runUnlessLocked(() -> store.using(Table.HELD));
+  }
+
   private List<String> topicsOf(Predicate<HeldRow> condition) throws SQLException {
     return rows().values().stream().filter(condition).map(HeldRow::topic).distinct().toList();
   }
 
   @Override
   public long append(List<NewRow> rows) throws SQLException {
-    Tables before = store.connected().tables();
+    Tables before = store.using(Table.HELD).tables();
     if (!session.equals(before.heldSession)) {
       throw new SQLException("Another session has taken over the slot", "55006");
     }
@@ -163,6 +171,9 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
 
   @Override
   public Optional<Row> parked(long sequence) throws SQLException {
+    if (isLocked()) {
+      return Optional.empty();
+    }
     NavigableMap<Long, HeldRow> rows = rows();
     return Optional.ofNullable(rows.get(sequence))
         .filter(row -> row.state() == HeldState.PARKED)

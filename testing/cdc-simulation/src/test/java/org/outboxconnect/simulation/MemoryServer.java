@@ -128,6 +128,7 @@ final class MemoryServer {
 
   final Standby standby;
   final MemoryGaps gaps;
+  final TableLocks locks = new TableLocks();
 
   private final LongSupplier clock;
   private final Map<Transaction, Integer> open = new LinkedHashMap<>();

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
+import org.outboxconnect.simulation.TableLocks.Table;
 
 /** The slot of a {@link MemoryServer}. */
 record MemorySlotStore(MemoryStore store) implements SlotStore {
@@ -31,7 +32,7 @@ record MemorySlotStore(MemoryStore store) implements SlotStore {
 
   @Override
   public void recordConfirmation(long lsn) throws SQLException {
-    if (store.connected().slot() != null) {
+    if (store.using(Table.REGISTRY, Table.READS).slot() != null) {
       store.server.update(tables -> store.server.gaps.announce(tables, lsn));
     }
   }

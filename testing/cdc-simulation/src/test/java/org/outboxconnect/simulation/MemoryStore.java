@@ -19,11 +19,12 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
+import org.outboxconnect.simulation.TableLocks.Table;
 
 /** A connection to a {@link MemoryServer}. {@link StoreContractTest} keeps it like PostgreSQL's. */
 final class MemoryStore implements CdcStore, Catalog, Probes {
 
-  private static final Findings FINDINGS =
+  static final Findings FINDINGS =
       new Findings(
           Map.of("public.outbox", "public"),
           Set.of("public"),
@@ -41,6 +42,10 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
   private final MemoryCopies copies;
   private final int serverStarts;
   private boolean isClosed;
+  private boolean isInPeriodicWork;
+
+  /** The end of the WAL when the first of the current series of checks was skipped. */
+  private long uncheckedFromLsn = Long.MAX_VALUE;
 
   MemoryStore(MemoryCopies copies, Schedule schedule, CdcConfig config, int pageRows) {
     this.copies = copies;
@@ -59,8 +64,47 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
     return server;
   }
 
+  /** The server, unless one of these tables stays locked for as long as the caller waits. */
+  MemoryServer using(Table... tables) throws SQLException {
+    connected().locks.acquire(schedule, isInPeriodicWork ? 100 : 10_000, tables);
+    return server;
+  }
+
+  @Override
+  public boolean runUnlessLocked(PeriodicWork work) throws SQLException {
+    boolean wasInPeriodicWork = isInPeriodicWork; // other threads run between its calls
+    isInPeriodicWork = true;
+    try {
+      work.run();
+      return true;
+    } catch (SQLException e) {
+      if (TableLocks.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+        return false;
+      }
+      throw e;
+    } finally {
+      isInPeriodicWork = wasInPeriodicWork;
+    }
+  }
+
+  boolean isInPeriodicWork() {
+    return isInPeriodicWork;
+  }
+
+  /** A confirmation that was under way when a check was skipped has an earlier LSN. */
+  void requireCheckFor(long confirmedLsn) {
+    Ledger.require(
+        confirmedLsn <= uncheckedFromLsn,
+        "The slot is confirmed up to %d, although its check has been skipped since %d",
+        confirmedLsn,
+        uncheckedFromLsn);
+  }
+
   @Override
   public Findings register() throws SQLException {
+    uncheckedFromLsn = Math.min(uncheckedFromLsn, connected().endOfWal());
+    using(Table.REGISTRY, Table.MARKS);
+    uncheckedFromLsn = Long.MAX_VALUE;
     if (connected().slot() == null) {
       throw new Problem.Blocked(new Problem("slot.name", "the slot does not exist", "recover it"));
     }
@@ -77,7 +121,7 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
 
   @Override
   public void writeHeartbeat(Findings findings, long acknowledgedMicros) throws SQLException {
-    if (connected().slot() == null) {
+    if (using(Table.HEARTBEATS).slot() == null) {
       throw new SQLException("The slot does not exist", "42704");
     }
     copies.beat(acknowledgedMicros);
@@ -85,7 +129,7 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
 
   @Override
   public CopiesLeft settleCopies(Findings findings) throws SQLException {
-    connected();
+    using(Table.REGISTRY, Table.COPIES);
     return copies.settle(pageRows);
   }
 

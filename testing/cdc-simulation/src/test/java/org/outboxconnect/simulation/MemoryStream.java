@@ -68,6 +68,7 @@ final class MemoryStream implements ChangeStream {
     if (!hasSlot()) {
       throw ended();
     }
+    store.requireCheckFor(position.commitLsn());
     server.confirm(position.commitLsn());
   }
 

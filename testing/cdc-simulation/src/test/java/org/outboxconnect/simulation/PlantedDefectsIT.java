@@ -22,7 +22,7 @@ class PlantedDefectsIT {
   void should_catch(Defect defect) {
     Throwable failure = null;
     long seed = 0;
-    // Only the defects of copies and gaps name a symptom.
+    // The defects that name a symptom show in the seeds that lose slots.
     int stride = defect.symptom.isEmpty() ? 1 : CdcSimulation.SLOT_LOSS_SEEDS;
     while (!shows(failure, defect) && seed < MAX_SEEDS_PER_DEFECT) {
       seed += stride;

@@ -55,7 +55,9 @@ record StoreCalls(Runnable interleave, Schedule schedule, Defect defect) {
 
   private Object invoke(Call call) throws Throwable {
     boolean reachesServer =
-        call.method.getExceptionTypes().length > 0 && !call.is(CdcStore.class, "throwIfShutDown");
+        call.method.getExceptionTypes().length > 0
+            && !call.is(CdcStore.class, "throwIfShutDown")
+            && !call.is(CdcStore.class, "runUnlessLocked");
     if (reachesServer) {
       interleave.run();
     }

@@ -68,7 +68,10 @@ public final class RecoveryWatch implements AutoCloseable {
       if (database == null) {
         database = CdcConnection.open(config);
       }
-      update(DatabaseCheck.of(database, config).problems.stream().findFirst().orElse(null));
+      CdcConnection connection = database;
+      connection
+          .unlessLocked(() -> DatabaseCheck.of(connection, config))
+          .ifPresent(checked -> update(checked.problems.stream().findFirst().orElse(null)));
     } catch (SQLException | RuntimeException e) {
       LOG.debug("Cannot check {}", config.address(), e);
       isTokenRejected = e instanceof JdbcDriver.RejectedToken;

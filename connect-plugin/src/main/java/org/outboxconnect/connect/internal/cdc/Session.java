@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,11 @@ final class Session implements AutoCloseable {
   private final AtomicReference<@Nullable ChangeStream> stream = new AtomicReference<>();
   private volatile @Nullable Findings findings;
   private volatile boolean mayConfirm;
+
+  /** The slot keeps its WAL meanwhile, because the check might have found a reason to. */
+  private volatile boolean isCheckSkipped;
+
+  private boolean isHeartbeatSkipped;
   private @Nullable Merge merge;
   private @Nullable Holding holding;
   private @Nullable SpilledStream spilled;
@@ -183,20 +189,47 @@ final class Session implements AutoCloseable {
     }
   }
 
+  /**
+   * One round of periodic work. A lock ends it early, because each step relies on those before it.
+   * Without heartbeats, writers start to store safety copies, and none of those is deleted.
+   */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
-    Findings checked = store.register();
-    findings = checked;
-    if (config.isDirect()) { // Debezium connects in its own time
-      store.fallbackRows().observe(); // the server has given up on a connection that is silent here
-    }
-    progress.report(checked);
-    store.probes().beginRound();
-    store.writeHeartbeat(checked, acknowledgedMicros);
+    isCheckSkipped = !store.runUnlessLocked(this::check);
+    Findings checked = requireNonNull(findings);
+    boolean isWritten =
+        !isCheckSkipped
+            && store.runUnlessLocked(() -> store.writeHeartbeat(checked, acknowledgedMicros));
+    logSkipping(!isWritten);
     long deadline = services.ticker().nanos() + config.heartbeatInterval().toNanos() / 2;
-    while (store.settleCopies(checked) != CdcStore.CopiesLeft.NONE
-        && services.ticker().nanos() - deadline < 0) {
+    while (isWritten && settleCopies(checked) && services.ticker().nanos() - deadline < 0) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
+  }
+
+  private void check() throws SQLException {
+    Findings checked = store.register();
+    findings = checked;
+    progress.report(checked);
+    store.probes().beginRound();
+  }
+
+  /** Settles one batch, and returns whether another should follow. */
+  private boolean settleCopies(Findings checked) throws SQLException {
+    AtomicBoolean areCopiesLeft = new AtomicBoolean();
+    return store.runUnlessLocked(
+            () -> areCopiesLeft.set(store.settleCopies(checked) != CdcStore.CopiesLeft.NONE))
+        && areCopiesLeft.get();
+  }
+
+  private void logSkipping(boolean isSkipped) {
+    if (isSkipped && !isHeartbeatSkipped) {
+      LOG.warn(
+          "Slot [{}] gets no heartbeats, and may retain WAL, because a table of the outbox schema is locked. [Hint: if this lasts, find the lock's holder in pg_locks]",
+          config.slot());
+    } else if (!isSkipped && isHeartbeatSkipped) {
+      LOG.info("Slot [{}] gets heartbeats again", config.slot());
+    }
+    isHeartbeatSkipped = isSkipped;
   }
 
   private void deleteFallbackRows() throws SQLException {
@@ -227,8 +260,11 @@ final class Session implements AutoCloseable {
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
     ChangeStream current = stream.get();
-    if (mayConfirm && current != null && stored.isFromSession(id)) {
-      store.slot().recordConfirmation(stored.commitLsn());
+    if (mayConfirm && !isCheckSkipped && current != null && stored.isFromSession(id)) {
+      if (!store.runUnlessLocked(() -> store.slot().recordConfirmation(stored.commitLsn()))) {
+        LOG.debug("Slot [{}] is not confirmed, because a table is locked", config.slot());
+        return;
+      }
       current.confirm(stored);
       if (!services.gate().tracksOutcomes()) {
         heartbeats.stored(stored);
@@ -302,10 +338,13 @@ final class Session implements AutoCloseable {
     closeStream();
   }
 
+  /** It also waits for another thread that is closing it, so that two readers never overlap. */
   private void closeStream() {
-    ChangeStream current = stream.getAndSet(null);
-    if (current != null) {
-      current.close();
+    synchronized (stream) {
+      ChangeStream current = stream.getAndSet(null);
+      if (current != null) {
+        current.close();
+      }
     }
   }
 }

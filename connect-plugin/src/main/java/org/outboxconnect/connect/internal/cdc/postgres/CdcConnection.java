@@ -5,7 +5,11 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.contract.internal.Queries;
@@ -23,10 +27,11 @@ public final class CdcConnection implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+  private static final String LOCK_TIMEOUT = "10s";
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING
           .with("row_security", "off")
-          .with("lock_timeout", "10s")
+          .with("lock_timeout", LOCK_TIMEOUT)
           .with("jit", "off")
           .with("TimeZone", "UTC");
 
@@ -41,13 +46,19 @@ public final class CdcConnection implements AutoCloseable {
       """
           .formatted(Installations.CONTAIN_FUNCTION);
 
-  /** Work that needs more time than other statements. */
+  /** Work with its own limits. */
   public interface Work<T> {
     T run() throws SQLException;
   }
 
   private final Connection connection;
   private volatile List<String> installations = List.of();
+
+  /** Keeps a statement and its lock timeout together. It is fair, so live events get their turn. */
+  private final ReentrantLock turn = new ReentrantLock(true);
+
+  private final Set<Thread> inPeriodicWork = ConcurrentHashMap.newKeySet();
+  private String lockTimeout = LOCK_TIMEOUT;
 
   private CdcConnection(Connection connection) {
     this.connection = connection;
@@ -120,19 +131,54 @@ public final class CdcConnection implements AutoCloseable {
         parameters);
   }
 
-  /** For the statements that the connector shares with {@code outboxctl}. */
+  /** For statements shared with {@code outboxctl}. Those that lock a table need {@link #inTurn}. */
   Connection jdbc() {
     return connection;
   }
 
+  /** Runs statements with the lock timeout of the calling thread. */
+  <T> T inTurn(Work<T> statements) throws SQLException {
+    String wanted =
+        inPeriodicWork.contains(Thread.currentThread()) ? Jdbc.PERIODIC_LOCK_TIMEOUT : LOCK_TIMEOUT;
+    turn.lock();
+    try {
+      if (!wanted.equals(lockTimeout)) {
+        Jdbc.setLockTimeout(connection, wanted);
+        lockTimeout = wanted;
+      }
+      return statements.run();
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  /**
+   * Runs periodic work, whose statements wait only briefly for a lock.
+   *
+   * @return empty if one of them did not get its lock
+   */
+  public <T> Optional<T> unlessLocked(Work<T> work) throws SQLException {
+    inPeriodicWork.add(Thread.currentThread());
+    try {
+      return Optional.of(work.run());
+    } catch (SQLException e) {
+      if (Jdbc.isLockTimeout(e)) {
+        return Optional.empty();
+      }
+      throw e;
+    } finally {
+      inPeriodicWork.remove(Thread.currentThread());
+    }
+  }
+
   public <T> List<T> query(String sql, RowMapper<T> mapper, Object... parameters)
       throws SQLException {
-    return Queries.query(connection, sql, mapper, parameters);
+    return inTurn(() -> Queries.query(connection, sql, mapper, parameters));
   }
 
   /** For a query that always has a row. */
   public <T> T one(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
-    return Queries.one(connection, sql, mapper, parameters);
+    return inTurn(() -> Queries.one(connection, sql, mapper, parameters));
   }
 
   /** The rows of two queries. */
@@ -142,16 +188,19 @@ public final class CdcConnection implements AutoCloseable {
   <A, B> Both<A, B> queryBoth(
       String sql, RowMapper<A> first, RowMapper<B> second, Object... parameters)
       throws SQLException {
-    try (PreparedStatement statement = Queries.prepare(connection, sql, parameters)) {
-      statement.execute();
-      List<A> firstRows = Queries.map(statement.getResultSet(), first);
-      statement.getMoreResults();
-      return new Both<>(firstRows, Queries.map(statement.getResultSet(), second));
-    }
+    return inTurn(
+        () -> {
+          try (PreparedStatement statement = Queries.prepare(connection, sql, parameters)) {
+            statement.execute();
+            List<A> firstRows = Queries.map(statement.getResultSet(), first);
+            statement.getMoreResults();
+            return new Both<>(firstRows, Queries.map(statement.getResultSet(), second));
+          }
+        });
   }
 
   void run(String sql, Object... parameters) throws SQLException {
-    Queries.run(connection, sql, parameters);
+    inTurn(() -> Queries.run(connection, sql, parameters));
   }
 
   /** Decoding takes as long as the slot's oldest transaction is large. */

@@ -50,7 +50,7 @@ public final class PostgresCdcStore implements CdcStore {
   private final Catalog catalog;
   private final PostgresProbes probes;
   private final SlotStore slot;
-  private final FallbackStore fallbackRows;
+  private final PostgresFallbackStore fallbackRows;
   private final ServerWatch watch;
 
   /** Connects. */
@@ -64,6 +64,17 @@ public final class PostgresCdcStore implements CdcStore {
     this.slot = new PostgresSlotStore(database, probes, config);
     this.fallbackRows = new PostgresFallbackStore(database, catalog, config);
     this.watch = new ServerWatch(config);
+  }
+
+  @Override
+  public boolean runUnlessLocked(PeriodicWork work) throws SQLException {
+    return database
+        .unlessLocked(
+            () -> {
+              work.run();
+              return true;
+            })
+        .isPresent();
   }
 
   @Override
@@ -173,7 +184,8 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void onShutdown(Runnable action) {
-    watch.start(database, action);
+    // Debezium connects in its own time.
+    watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
   }
 
   @Override

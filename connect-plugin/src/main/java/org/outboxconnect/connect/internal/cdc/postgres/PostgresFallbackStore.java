@@ -75,6 +75,8 @@ final class PostgresFallbackStore implements FallbackStore {
   /** A table without pages has no flag, and its size is cheaper to read than its rows. */
   private volatile boolean hasSeenFlagPages;
 
+  private volatile boolean hasSeenActiveSlot;
+
   PostgresFallbackStore(CdcConnection database, Catalog catalog, CdcConfig config) {
     this.database = database;
     this.catalog = catalog;
@@ -108,10 +110,16 @@ final class PostgresFallbackStore implements FallbackStore {
             .stream()
             .findFirst()
             .orElseThrow(() -> new InactiveSlotException(config.slot()));
+    hasSeenActiveSlot = true;
     if (found.hasFallbackRows()) {
       hasSeenFlagPages = true;
     }
     return found;
+  }
+
+  /** Whether {@link #observe} has ever succeeded. */
+  boolean hasSeenActiveSlot() {
+    return hasSeenActiveSlot;
   }
 
   private static Observation observation(ResultSet row) throws SQLException {

@@ -78,6 +78,12 @@ record PostgresHeldStore(
 
   @Override
   public Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException {
+    return knownCount < 0
+        ? readOperatorChanges(knownCount)
+        : database.unlessLocked(() -> readOperatorChanges(knownCount)).orElse(Optional.empty());
+  }
+
+  private Optional<OperatorChanges> readOperatorChanges(long knownCount) throws SQLException {
     return database
         .query(
             "SELECT * FROM " + installation + ".outbox_cdc_held_changes(?::text, ?)",
@@ -149,6 +155,10 @@ record PostgresHeldStore(
 
   @Override
   public Optional<Row> parked(long sequence) throws SQLException {
+    return database.unlessLocked(() -> readParked(sequence)).orElse(Optional.empty());
+  }
+
+  private Optional<Row> readParked(long sequence) throws SQLException {
     return database
         .query(
             "SELECT * FROM " + installation + ".outbox_cdc_parked_event(?::text, ?::bigint)",

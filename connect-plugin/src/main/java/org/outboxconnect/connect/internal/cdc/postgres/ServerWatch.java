@@ -4,8 +4,10 @@ import java.sql.SQLException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
@@ -13,34 +15,53 @@ import org.outboxconnect.contract.internal.Daemons;
  * connector is paused or Kafka is unavailable. A shutdown ends ordinary connections at once, but
  * then waits until each stream is either confirmed to its end or closed.
  *
- * <p>While the server runs, the stream stays open. An inactive slot would be subject to {@code
+ * <p>It also closes a stream that the server has given up after {@code wal_sender_timeout}. If the
+ * network has dropped that connection silently, the reader takes it for an idle one.
+ *
+ * <p>Otherwise the stream stays open. An inactive slot would be subject to {@code
  * idle_replication_slot_timeout}.
  */
 final class ServerWatch implements AutoCloseable {
 
   private static final int INTERVAL_SECONDS = 5;
 
+  private static final String IS_ACTIVE =
+      "SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?::name AND active)";
+
+  private final String slot;
   private final ScheduledExecutorService thread;
+  private boolean hasSeenActiveSlot;
   private volatile @Nullable SQLException failure;
 
   ServerWatch(CdcConfig config) {
+    slot = config.slot();
     thread =
         Executors.newSingleThreadScheduledExecutor(
             Daemons.named("outbox-server-watch-" + config.slot()));
   }
 
-  void start(CdcConnection database, Runnable closeStream) {
+  /**
+   * Starts watching.
+   *
+   * @param hasConnected whether the reader is known to have taken the slot
+   */
+  void start(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
     var unused =
         thread.scheduleWithFixedDelay(
-            Daemons.repeatable(() -> check(database, closeStream)),
+            Daemons.repeatable(() -> check(database, hasConnected, closeStream)),
             INTERVAL_SECONDS,
             INTERVAL_SECONDS,
             TimeUnit.SECONDS);
   }
 
-  private void check(CdcConnection database, Runnable closeStream) {
+  private void check(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
     try {
-      database.run("SELECT 1");
+      boolean mustBeActive = hasSeenActiveSlot || hasConnected.getAsBoolean();
+      if (database.one(IS_ACTIVE, row -> row.getBoolean(1), slot)) {
+        hasSeenActiveSlot = true;
+      } else if (mustBeActive) {
+        throw new FallbackStore.InactiveSlotException(slot);
+      }
     } catch (SQLException e) {
       failure = e;
       closeStream.run();

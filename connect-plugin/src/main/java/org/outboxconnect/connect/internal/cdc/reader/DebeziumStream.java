@@ -23,6 +23,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.store.ChangeStream;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
+import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +36,13 @@ public final class DebeziumStream implements ChangeStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(DebeziumStream.class);
 
+  /** Enough for a healthy task to confirm its last offset. */
+  private static final long ORDERLY_STOP_MILLIS = 2_000;
+
+  private static final long FORCED_STOP_MILLIS = 10_000;
+
   private final SourceTask task;
+  private final DebeziumSockets sockets = new DebeziumSockets();
 
   private final UnrelatedTables unrelated;
   private final Position.Origin origin;
@@ -110,6 +117,7 @@ public final class DebeziumStream implements ChangeStream {
     }
     try {
       stream.task.initialize(withReader(context, new Reader(stream::offsetToConfirm)));
+      stream.sockets.track(settings);
       stream.task.start(settings);
       return stream;
     } catch (RuntimeException e) {
@@ -184,8 +192,25 @@ public final class DebeziumStream implements ChangeStream {
     return position == null ? null : new HashMap<>(position);
   }
 
+  /** Debezium waits for the server's answer, which never comes on a silently dropped connection. */
   @Override
   public void close() {
+    Thread stopping = Daemons.named("outbox-stop-debezium").newThread(this::stopTask);
+    stopping.start();
+    try {
+      try (sockets) {
+        stopping.join(ORDERLY_STOP_MILLIS);
+      }
+      stopping.join(FORCED_STOP_MILLIS);
+      if (stopping.isAlive()) {
+        LOG.warn("Debezium's task has not stopped in time, so the connector continues without it");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void stopTask() {
     try {
       task.stop();
     } catch (RuntimeException e) {

@@ -10,6 +10,18 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
  */
 public interface CdcStore extends AutoCloseable {
 
+  /** Calls to this store that are repeated, so that one round of them can be skipped. */
+  interface PeriodicWork {
+    void run() throws SQLException;
+  }
+
+  /**
+   * Runs work whose calls wait at most 100 ms for a lock, because live events share the connection.
+   *
+   * @return false if a lock has ended the work early. The store is still usable then
+   */
+  boolean runUnlessLocked(PeriodicWork work) throws SQLException;
+
   /** Checks server, slot and publication, and registers the relay. It throws at a problem. */
   Findings register() throws SQLException;
 
@@ -52,7 +64,10 @@ public interface CdcStore extends AutoCloseable {
   /** Starts streaming at the slot's position. */
   ChangeStream stream(Position.Origin origin) throws SQLException;
 
-  /** From now on, runs an action when the server shuts down, even if the task is not polled. */
+  /**
+   * From now on, runs an action when the server shuts down or has given up the stream, even if the
+   * task is not polled.
+   */
   void onShutdown(Runnable action);
 
   /** Throws if that action has run. */

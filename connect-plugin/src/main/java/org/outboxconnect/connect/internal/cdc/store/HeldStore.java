@@ -90,7 +90,8 @@ public interface HeldStore {
   List<Failed> failed() throws SQLException;
 
   /**
-   * A parked event with its columns, unless it is gone or an earlier one of its aggregate waits.
+   * A parked event with its columns, unless it is gone or an earlier one of its aggregate waits. It
+   * is also empty while the table is locked, which postpones an automatic retry.
    */
   Optional<Row> parked(long sequence) throws SQLException;
 
@@ -106,7 +107,10 @@ public interface HeldStore {
   /** The discards between two LSNs, inclusive. An older schema remembers none. */
   List<Discard> discards(long firstLsn, long lastLsn) throws SQLException;
 
-  /** Empty if the count is still the known one. */
+  /**
+   * Empty if the count is still the known one, or while the table is locked. With a negative count
+   * it waits for the lock, because the caller does not know yet which topics are held.
+   */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
   /**

@@ -1,0 +1,127 @@
+package org.outboxconnect.connect.internal.cdc.reader;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.net.SocketFactory;
+import org.postgresql.core.SocketFactoryFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The sockets of one run of Debezium's task. Closing them ends a read that would otherwise wait
+ * forever. Debezium does not expose its connections, so a socket factory collects them.
+ */
+public final class DebeziumSockets implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DebeziumSockets.class);
+
+  // The driver's properties. It creates the factory by name, and passes them to it.
+  private static final String FACTORY = "socketFactory";
+  private static final String OWNER = "outboxSocketOwner";
+  private static final String ORIGINAL_FACTORY = "outboxOriginalSocketFactory";
+
+  private static final Map<String, DebeziumSockets> BY_ID = new ConcurrentHashMap<>();
+
+  private final String id = UUID.randomUUID().toString();
+  private final List<Socket> sockets = new ArrayList<>();
+  private boolean isClosed;
+
+  DebeziumSockets() {}
+
+  /** Adapts Debezium's settings, unless the driver could not load the factory. */
+  void track(Map<String, String> settings) {
+    if (!FastPath.sharesClassLoader("org.postgresql.Driver")) {
+      return;
+    }
+    for (String prefix : List.of("database.", "driver.")) {
+      String original = settings.remove(prefix + FACTORY);
+      if (original != null) {
+        settings.put("driver." + ORIGINAL_FACTORY, original);
+      }
+    }
+    settings.put("driver." + FACTORY, Factory.class.getName());
+    settings.put("driver." + OWNER, id);
+    BY_ID.put(id, this);
+  }
+
+  private synchronized boolean add(Socket socket) {
+    sockets.removeIf(Socket::isClosed);
+    return !isClosed && sockets.add(socket);
+  }
+
+  /** Closes the sockets, and refuses new ones. */
+  @Override
+  public synchronized void close() {
+    isClosed = true;
+    BY_ID.remove(id);
+    for (Socket socket : sockets) {
+      try {
+        socket.close();
+      } catch (IOException e) {
+        LOG.debug("Cannot close a socket of Debezium", e);
+      }
+    }
+  }
+
+  /** Collects the sockets of the factory that the driver would otherwise use. */
+  public static final class Factory extends SocketFactory {
+    private final String owner;
+    private final SocketFactory original;
+
+    /** Called by the driver. */
+    public Factory(Properties properties) throws SQLException {
+      Properties unchanged = new Properties();
+      properties.stringPropertyNames().stream()
+          .filter(key -> !List.of(FACTORY, OWNER, ORIGINAL_FACTORY).contains(key))
+          .forEach(key -> unchanged.setProperty(key, properties.getProperty(key)));
+      unchanged.compute(FACTORY, (key, none) -> properties.getProperty(ORIGINAL_FACTORY));
+      this.owner = properties.getProperty(OWNER, "");
+      this.original = SocketFactoryFactory.getSocketFactory(unchanged);
+    }
+
+    private Socket collected(Socket socket) throws IOException {
+      DebeziumSockets sockets = BY_ID.get(owner);
+      if (sockets == null || !sockets.add(socket)) {
+        socket.close();
+        throw new SocketException("Debezium's task is stopping");
+      }
+      return socket;
+    }
+
+    @Override
+    public Socket createSocket() throws IOException {
+      return collected(original.createSocket());
+    }
+
+    @Override
+    public Socket createSocket(String host, int port) throws IOException {
+      return collected(original.createSocket(host, port));
+    }
+
+    @Override
+    public Socket createSocket(InetAddress host, int port) throws IOException {
+      return collected(original.createSocket(host, port));
+    }
+
+    @Override
+    public Socket createSocket(String host, int port, InetAddress from, int fromPort)
+        throws IOException {
+      return collected(original.createSocket(host, port, from, fromPort));
+    }
+
+    @Override
+    public Socket createSocket(InetAddress host, int port, InetAddress from, int fromPort)
+        throws IOException {
+      return collected(original.createSocket(host, port, from, fromPort));
+    }
+  }
+}

@@ -1,0 +1,167 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.outboxconnect.connect.internal.cdc.DrivenCdcTask.range;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.connect.TableLock;
+import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
+import org.outboxconnect.connect.internal.cdc.postgres.PostgresCdcStore;
+import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.cdc.store.HeldStore;
+
+/** A lock that only periodic work needs delays no event, and ends no session. */
+@Tag("extended")
+@DisplayNameGeneration(ReplaceUnderscores.class)
+@SuppressWarnings("try") // some locks are only held
+class LockedTablesIT {
+
+  /** Long enough for two rounds of periodic work. */
+  private static final Duration LOCK_TIME = Duration.ofMillis(300);
+
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final String CONFIRMED =
+      "SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots";
+
+  private int written;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"debezium", "direct"})
+  void should_deliver_while_any_other_table_is_locked(String reader) throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = start(database, reader)) {
+      List<String> tables = new ArrayList<>(database.texts(TableLock.OUR_TABLES));
+      assertThat(tables.remove("outbox")).isTrue();
+      List<String> awaited = new ArrayList<>();
+      List<String> obstacles = new ArrayList<>();
+
+      for (String table : tables) {
+        for (String mode : TableLock.MODES) {
+          if (table.equals("outbox_fallback") && mode.equals("ACCESS EXCLUSIVE")) {
+            continue;
+          }
+          try (TableLock lock = new TableLock(database.connect(), table, mode)) {
+            long start = System.nanoTime();
+            do {
+              if (lock.isAwaited()) {
+                awaited.add(table);
+              }
+              database.run(TableLock.INSERT.formatted(++written));
+              task.pollUntil(() -> task.payloads.contains(written) || hasPassed(start, LIMIT));
+            } while (!hasPassed(start, LOCK_TIME));
+            if (hasPassed(start, LIMIT)) {
+              obstacles.add(table + " " + mode);
+            }
+          }
+          task.await(written);
+        }
+      }
+
+      assertThat(obstacles).isEmpty();
+      assertThat(awaited).isNotEmpty();
+      assertThat(task.payloads).isEqualTo(range(1, written));
+      assertThat(task.count("sessions-opened-total")).isOne();
+      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
+  /**
+   * Only the check writes to the first table, and only the record of a confirmation to the second.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "debezium, outbox_fallback",
+    "direct, outbox_fallback",
+    "debezium, outbox_reads",
+    "direct, outbox_reads"
+  })
+  void should_not_confirm_the_slot_without_its_check_or_its_record(String reader, String table)
+      throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = start(database, reader)) {
+      long unconfirmable;
+      try (TableLock lock = new TableLock(database.connect(), table, "SHARE")) {
+        task.pollUntil(lock::isAwaited);
+        deliverFor(LOCK_TIME, database, task);
+        unconfirmable = number(database, "SELECT pg_current_wal_insert_lsn() - '0/0'");
+        deliverFor(Duration.ofSeconds(1), database, task);
+
+        assertThat(number(database, CONFIRMED)).isLessThanOrEqualTo(unconfirmable);
+      }
+
+      task.pollUntil(() -> number(database, CONFIRMED) > unconfirmable);
+      assertThat(task.count("sessions-opened-total")).isOne();
+      assertThat(database.status("possible_gap")).isNull();
+    }
+  }
+
+  @Test
+  void should_send_nothing_while_it_cannot_look_for_fallback_rows() throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        DrivenCdcTask task = start(database, "direct")) {
+      try (TableLock lock =
+          new TableLock(database.connect(), "outbox_fallback", "ACCESS EXCLUSIVE")) {
+        database.run(TableLock.INSERT.formatted(++written));
+        long start = System.nanoTime();
+        task.pollUntil(() -> hasPassed(start, LOCK_TIME));
+
+        assertThat(task.payloads).doesNotContain(written);
+      }
+      assertThat(task.await(written)).contains(written);
+    }
+  }
+
+  @Test
+  void should_skip_the_periodic_reads_of_held_events() throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        CdcStore store = new PostgresCdcStore(new CdcConfig(database.settings()), null)) {
+      store.register();
+      HeldStore held = store.takeHeld("public", UUID.randomUUID().toString());
+      long known = held.operatorChanges(-1).orElseThrow().count();
+      database.run("UPDATE outbox_held_slots SET operator_changes = operator_changes + 1");
+
+      try (TableLock lock = new TableLock(database.connect(), "outbox_held", "ACCESS EXCLUSIVE")) {
+        assertThat(held.operatorChanges(known)).isEmpty();
+        assertThat(held.parked(1)).isEmpty();
+      }
+
+      assertThat(held.operatorChanges(known)).isPresent();
+    }
+  }
+
+  /** The task has delivered an event, so it knows the definitions of its tables. */
+  private DrivenCdcTask start(CdcDatabase database, String reader) throws Exception {
+    DrivenCdcTask task =
+        new DrivenCdcTask(database.settings("reader", reader, "heartbeat.interval.ms", "100"));
+    database.run(TableLock.INSERT.formatted(++written));
+    task.await(written);
+    return task;
+  }
+
+  private void deliverFor(Duration time, CdcDatabase database, DrivenCdcTask task)
+      throws Exception {
+    long start = System.nanoTime();
+    do {
+      database.run(TableLock.INSERT.formatted(++written));
+      task.pollUntil(() -> task.payloads.contains(written));
+    } while (!hasPassed(start, time));
+  }
+
+  private static boolean hasPassed(long startNanos, Duration time) {
+    return System.nanoTime() - startNanos > time.toNanos();
+  }
+
+  private static long number(CdcDatabase database, String query) throws Exception {
+    return Long.parseLong(database.texts(query).get(0));
+  }
+}

@@ -1,0 +1,175 @@
+package org.outboxconnect.connect.internal.cdc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import javax.net.SocketFactory;
+import org.junit.jupiter.api.DisplayNameGeneration;
+import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.stack.net.TcpProxy;
+
+/** A gateway drops open connections without telling either end, and passes new ones. */
+@Tag("extended")
+@Timeout(value = 80, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@DisplayNameGeneration(ReplaceUnderscores.class)
+class SilentGatewayIT {
+
+  /** No reader can resume before the server has freed the slot. */
+  private static final int WAL_SENDER_TIMEOUT_SECONDS = 5;
+
+  private static final int QUERY_TIMEOUT_SECONDS = 30;
+  private static final int MARGIN_SECONDS = 15;
+
+  /** Meanwhile, Debezium gets stuck in the query that it runs once per status interval. */
+  private static final String END_OWN_CONNECTION =
+      "SELECT pg_sleep(1); SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'outbox-cdc'";
+
+  private static volatile int gatewayPort;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"debezium", "direct"})
+  void should_resume_when_all_connections_are_dropped(String reader) throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
+        TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
+      Map<String, String> settings =
+          database.settings("reader", reader, "database.port", Integer.toString(gateway.port()));
+
+      assertThat(timeToResume(database, settings, gateway, oldRoute))
+          .isLessThan(Duration.ofSeconds(QUERY_TIMEOUT_SECONDS + MARGIN_SECONDS));
+    }
+  }
+
+  /** With a socket factory of the user's, Debezium runs on its plain path. */
+  @ParameterizedTest
+  @ValueSource(strings = {"debezium", "direct"})
+  void should_resume_when_only_the_readers_connections_are_dropped(String reader) throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
+        TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
+      gatewayPort = gateway.port();
+      Map<String, String> settings =
+          database.settings("reader", reader, "driver.socketFactory", Sockets.class.getName());
+
+      assertThat(timeToResume(database, settings, gateway, oldRoute))
+          .isLessThan(Duration.ofSeconds(WAL_SENDER_TIMEOUT_SECONDS + MARGIN_SECONDS));
+    }
+  }
+
+  /** The task's own thread stops Debezium then, and would wait for an answer forever. */
+  @Test
+  void should_resume_when_the_session_fails_beside_debeziums_dropped_connections()
+      throws Exception {
+    try (CdcDatabase database = new CdcDatabase();
+        TcpProxy oldRoute = TcpProxy.to(database.server().host(), database.server().port());
+        TcpProxy gateway = TcpProxy.to(oldRoute.host(), oldRoute.port())) {
+      gatewayPort = gateway.port();
+      Map<String, String> settings =
+          database.settings(
+              "driver.socketFactory", Sockets.class.getName(), "status.update.interval.ms", "100");
+
+      assertThat(timeToResume(database, settings, gateway, oldRoute, END_OWN_CONNECTION))
+          .isLessThan(Duration.ofSeconds(WAL_SENDER_TIMEOUT_SECONDS + MARGIN_SECONDS));
+    }
+  }
+
+  private static boolean isDirect(Map<String, String> settings) {
+    return settings.get("reader").equals("direct");
+  }
+
+  private static List<String> debeziumThreads(Map<String, String> settings) {
+    String suffix = "-%s-change-event-source-coordinator".formatted(settings.get("topic.prefix"));
+    return Thread.getAllStackTraces().keySet().stream()
+        .map(Thread::getName)
+        .filter(name -> name.endsWith(suffix))
+        .toList();
+  }
+
+  private static Duration timeToResume(
+      CdcDatabase database,
+      Map<String, String> settings,
+      TcpProxy gateway,
+      TcpProxy oldRoute,
+      String... afterDrop)
+      throws Exception {
+    database.run(
+        "ALTER DATABASE %s SET wal_sender_timeout = '%ds'"
+            .formatted(settings.get("database.dbname"), WAL_SENDER_TIMEOUT_SECONDS));
+    try (DrivenCdcTask task = new DrivenCdcTask(settings)) {
+      database.write("outbox_write", 1, 1);
+      task.await(1);
+      assertThat(oldRoute.connections()).isPositive();
+      gateway.moveTo(database.server().port());
+      oldRoute.stall();
+      long start = System.nanoTime();
+      database.run(afterDrop);
+      database.write("outbox_write", 2, 3);
+
+      task.pollUntil(() -> task.payloads.contains(3));
+
+      Duration time = Duration.ofNanos(System.nanoTime() - start);
+      assertThat(task.payloads.stream().distinct()).containsExactly(1, 2, 3);
+      assertThat(task.count("sessions-opened-total")).isEqualTo(2);
+      assertThat(debeziumThreads(settings)).hasSize(isDirect(settings) ? 0 : 1);
+      return time;
+    }
+  }
+
+  /** Routes only the reader's connections through the gateway. */
+  public static final class Sockets extends SocketFactory {
+    private final boolean isReaders;
+
+    public Sockets(Properties properties) {
+      isReaders =
+          properties.getProperty("replication") != null
+              || properties.getProperty("ApplicationName").startsWith("Debezium");
+    }
+
+    @Override
+    public Socket createSocket() {
+      return new Socket() {
+        @Override
+        public void connect(SocketAddress server, int timeout) throws IOException {
+          super.connect(
+              isReaders
+                  ? new InetSocketAddress(InetAddress.getLoopbackAddress(), gatewayPort)
+                  : server,
+              timeout);
+        }
+      };
+    }
+
+    @Override
+    public Socket createSocket(String host, int port) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(InetAddress host, int port) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(String host, int port, InetAddress from, int fromPort) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Socket createSocket(InetAddress host, int port, InetAddress from, int fromPort) {
+      throw new UnsupportedOperationException();
+    }
+  }
+}
