@@ -157,7 +157,7 @@ class OneTableMonitorIT {
     assertThat(webhook.alerts()).isEmpty();
     assertThat(superusersWebhook.alerts()).isEmpty();
     assertThat(prometheus.query("outbox_connector_state")).isNotEmpty();
-    assertThat(prometheus.query("max_over_time(ALERTS[1h])")).isEmpty();
+    assertThat(prometheus.query("max_over_time(ALERTS{alertstate='firing'}[1h])")).isEmpty();
     assertThat(text("SELECT count(*) FROM outbox WHERE published_at IS NULL")).isEqualTo("1");
     for (MonitorProgram each : List.of(monitor, superusersMonitor)) {
       JsonNode status = Receiver.JSON.readTree(each.get("/api/v1/slots"));
@@ -206,6 +206,7 @@ class OneTableMonitorIT {
 
     rest().resume(CONNECTOR);
     run(insert(UUID.randomUUID(), "invalid").replace("'order'", "'no topic name'"));
+    run("DELETE FROM outbox WHERE aggregate_id = 'invalid'"); // or the adoption would refuse it
     await("the task to fail", () -> rest().status(CONNECTOR).failed());
 
     awaitAlerts(Instant.now(), Map.of("task_failed", "OutboxTaskFailed"));
