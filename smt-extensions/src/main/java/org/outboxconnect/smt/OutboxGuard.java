@@ -2,6 +2,7 @@ package org.outboxconnect.smt;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.metrics.Monitorable;
@@ -117,7 +118,9 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       any rule is checked. It is a row with the aggregate type `outbox-probe`, a number as its \
       aggregate ID, the event type `org.outboxconnect.Probe` and the payload `{}`. \
       Updates, deletes and truncates of an outbox table are dropped, counted, \
-      and logged once per operation. Heartbeats, Debezium's tombstones, transaction metadata, \
+      and logged once per operation. A heartbeat of Debezium's own class is dropped if the connector \
+      has not yet read anything from the slot, because its offset would skip the slot's backlog \
+      after a restart. Other heartbeats, Debezium's tombstones, transaction metadata, \
       schema changes and other applications' messages pass unchanged. These fail the task under \
       every policy:
 
@@ -144,6 +147,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       """;
 
   private static final Logger LOG = LoggerFactory.getLogger(OutboxGuard.class);
+
+  private static final String DEBEZIUM_HEARTBEAT = "io.debezium.connector.common.Heartbeat";
 
   private final OutboxTables tables = new OutboxTables();
   private final GuardCounters counters = new GuardCounters();
@@ -180,7 +185,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   /**
    * Returns the given record if nothing is wrong with it, a record for the quarantine topic in its
-   * place, or null for a probe or a change of an outbox table that adds no row.
+   * place, or null for a probe, a change of an outbox table that adds no row, or a heartbeat whose
+   * offset would skip events.
    *
    * @throws DataException if the event breaks a rule and the policy is to fail, if the table lacks
    *     a column, or if the record is a change of another table; the same record fails again until
@@ -204,8 +210,30 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       drop(change);
       return null;
     }
+    if (isHeartbeatBeforeFirstRead(record)) {
+      return null;
+    }
     Optional<LogicalMessage> message = LogicalMessage.forOutbox(record);
     return message.isEmpty() ? passed(record) : rejectMessage(record, message.get());
+  }
+
+  /**
+   * Recognizes a heartbeat of Debezium's class that has started without an offset, and has read
+   * nothing from the slot so far. Its offset has the end of the WAL instead of the slot's position.
+   * If Connect stored that, the next task would start there. Connect stores no offset for a record
+   * that an SMT drops.
+   */
+  private boolean isHeartbeatBeforeFirstRead(R record) {
+    if (!(record instanceof SourceRecord source)
+        || source.sourceOffset() == null
+        || source.valueSchema() == null
+        || !DEBEZIUM_HEARTBEAT.equals(source.valueSchema().name())) {
+      return false;
+    }
+    Map<String, ?> offset = source.sourceOffset();
+    return offset.containsKey("lsn")
+        && Stream.of("lsn_proc", "lsn_commit", "snapshot", "outbox_source")
+            .noneMatch(offset::containsKey);
   }
 
   /** Connect's validation does not show an SMT its connector. Ours adds a key to each offset. */

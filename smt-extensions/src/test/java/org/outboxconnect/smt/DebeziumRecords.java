@@ -64,6 +64,11 @@ final class DebeziumRecords {
         delete.topic(), null, delete.keySchema(), delete.key(), null, null, null);
   }
 
+  static SourceRecord heartbeatAt(Map<String, ?> offset) {
+    SourceRecord any = heartbeat();
+    return new SourceRecord(Map.of(), offset, any.topic(), any.valueSchema(), any.value());
+  }
+
   private static SourceRecord heartbeat() {
     Schema schema = named("io.debezium.connector.common.Heartbeat").build();
     return value(schema, new Struct(schema).put("ts_ms", 1L));

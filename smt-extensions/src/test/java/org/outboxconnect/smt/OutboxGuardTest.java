@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.outboxconnect.smt.OutboxRecordBuilder.EVENT_ID;
 import static org.outboxconnect.smt.OutboxRecordBuilder.anOutboxInsert;
 
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.data.Struct;
@@ -101,6 +102,16 @@ class OutboxGuardTest {
     return rule.equals("aggregate-type-not-listed")
         ? guard(Map.of("on.violation", policy, "aggregate.types", "order,customer"))
         : strictGuard(policy);
+  }
+
+  @Test
+  void should_drop_only_a_heartbeat_that_precedes_the_first_read_from_the_slot() {
+    OutboxGuard<SourceRecord> guard = strictGuard("fail");
+
+    assertThat(guard.apply(DebeziumRecords.heartbeatAt(Map.of("lsn", 9L, "txId", 1L)))).isNull();
+    for (String key : List.of("lsn_proc", "lsn_commit", "snapshot", "outbox_source")) {
+      assertThat(guard.apply(DebeziumRecords.heartbeatAt(Map.of("lsn", 9L, key, 1L)))).isNotNull();
+    }
   }
 
   @Test
