@@ -54,20 +54,27 @@ final class OneTableOutboxes {
 
   /**
    * The slot of a Debezium connector that reads the table's own publication. If there is only one
-   * table, the preset's heartbeat is enough, so that a missing publication is noticed.
+   * table, the preset's heartbeat is enough, so that a missing publication is noticed. Publications
+   * of other databases can have the same name, so a slot in the table's database comes first, then
+   * a missing one, and a slot of another database never counts.
    */
   private static Optional<OutboxSample> fromConnector(StandaloneTable table, ServerSample sample) {
     boolean isOnlyTable = sample.discovery().standaloneTables().size() == 1;
+    List<OutboxSample> candidates = new ArrayList<>();
     for (Map.Entry<String, ConnectSample> entry : new TreeMap<>(sample.connectors()).entrySet()) {
       Capture capture = entry.getValue().capture();
       if (capture != null
           && !ConnectorModel.isReference(capture.publication())
           && (table.ownPublications().contains(capture.publication())
               || (isOnlyTable && capture.hasOneTableHeartbeat()))) {
-        return Optional.of(table.relayedBy(entry.getKey(), capture.publication()));
+        candidates.add(table.relayedBy(entry.getKey(), capture.publication()));
       }
     }
-    return Optional.empty();
+    candidates.removeIf(outbox -> isSlotOfOtherDatabase(outbox, table, sample));
+    return candidates.stream()
+        .filter(outbox -> sample.slot(slotOf(outbox.watch())).isPresent())
+        .findFirst()
+        .or(() -> candidates.stream().findFirst());
   }
 
   /** The slot that is named after the table's own publication, as in the preset. */

@@ -5,6 +5,7 @@ import static org.outboxconnect.monitor.Look.MB;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -57,6 +58,7 @@ class OneTableTest {
   private List<OutboxSample> configured = List.of();
   private Discovery discovery;
   private MonitorStatus status;
+  private Map<String, ConnectSample> otherConnectors = Map.of();
 
   @Test
   void should_raise_no_finding_while_the_connector_confirms_once_a_minute() {
@@ -125,6 +127,16 @@ class OneTableTest {
 
     assertThat(pollHealthy()).isEmpty();
     assertThat(watchedSlots()).isEmpty();
+  }
+
+  @Test
+  void should_keep_its_own_slot_beside_a_connector_that_reads_a_publication_of_the_same_name() {
+    look.connector = connector("outbox", HEARTBEAT, null);
+    otherConnectors = Map.of("billing", connector("outbox", HEARTBEAT, null));
+
+    pollHealthy();
+
+    assertThat(watchedSlots()).containsExactly("outbox");
   }
 
   @Test
@@ -232,6 +244,8 @@ class OneTableTest {
     look.now = look.now.plus(Scene.STEP);
     change.accept(look);
     ServerSample seen = look.sample();
+    Map<String, ConnectSample> connectors = new HashMap<>(seen.connectors());
+    connectors.putAll(otherConnectors);
     ServerSample sample =
         new ServerSample(
             seen.takenAt(),
@@ -239,7 +253,7 @@ class OneTableTest {
             seen.slots(),
             seen.around(),
             configured,
-            seen.connectors(),
+            connectors,
             discovery == null ? Discovery.NONE.with(List.of(table())) : discovery);
     ServerStatus server =
         new ServerStatus(
