@@ -25,3 +25,5 @@ GRANT INSERT, DELETE, SELECT (id) ON outbox TO my_service;
 -- the first event is written, as a role that has REPLICATION:
 --
 --   SELECT pg_create_logical_replication_slot('outbox', 'pgoutput');
+--
+-- On PostgreSQL 17 and later, add the argument failover => true, so that standbys can synchronize it.

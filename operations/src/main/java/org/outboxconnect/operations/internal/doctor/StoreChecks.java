@@ -26,7 +26,7 @@ final class StoreChecks {
               "database",
               "The database has neither an outbox nor an inbox",
               "Services cannot write or consume events",
-              "check --url, or run `outboxctl install`"));
+              "check --url, or run `outboxctl install`. If you use the one-table setup, only the monitor checks it; see docs/guides/one-table.md"));
     }
     outboxes.forEach(name -> findings.addAll(Rules.of(name, store.outbox(name).status(), null)));
     return findings;

@@ -43,7 +43,8 @@ public final class OutboxOption {
     List<OutboxAdmin> found = find(store);
     if (found.isEmpty()) {
       throw CommandException.refused(
-          "The database has no outbox", "check --url, or run outboxctl install");
+          "The database has no outbox",
+          "check --url, or run outboxctl install. If you use the one-table setup, only the monitor checks it; see docs/guides/one-table.md");
     }
     return found;
   }

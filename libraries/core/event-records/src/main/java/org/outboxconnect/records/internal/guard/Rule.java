@@ -25,7 +25,7 @@ public enum Rule {
   /** A holder, as constants of an enum can't be used before they are declared. */
   private static final class Hints {
     static final String COLUMN =
-        "no setting accepts this row; the constraints of outbox_create prevent such rows";
+        "no setting accepts this row; OutboxWriter and the constraints of a full installation prevent such rows";
   }
 
   private final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
