@@ -21,7 +21,7 @@ final class OneTableRefusal {
       SQLException failure, TableName table, List<String> ids, String what) throws SQLException {
     String name = "table " + table.quoted();
     String grant =
-        "run GRANT INSERT, DELETE, SELECT (id) ON %s TO the role of this connection, which also needs USAGE on the schema; if the table belongs to a full installation, remove oneTable() from the writer instead"
+        "run GRANT INSERT, DELETE, SELECT (id) ON %s TO the role of this connection, which also needs USAGE on the schema and on any sequence that the table uses; if the table belongs to a full installation, remove oneTable() from the writer instead"
             .formatted(table.quoted());
     Call call = new Call(what, name, FILE, grant, ids);
     ServerRefusal refusal = new ServerRefusal(failure, call);

@@ -17,7 +17,7 @@ public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String 
       new GuardHost(
           false,
           row -> {},
-          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets");
+          "set on.violation=quarantine on this SMT, as transforms.guard.on.violation in the presets, but first raise payload.max.bytes for an event that exceeds it, or its payload is lost");
   private static final ThreadLocal<@Nullable GuardHost> CURRENT = new ThreadLocal<>();
 
   /** Sets or removes the host of the current thread. */
