@@ -247,6 +247,7 @@ final class Deployment {
     connectors.add(result);
     result.config().putAll(changes);
     options.applySettings(result.config());
+    warnOfUnusedTopicPattern(plan, result);
     if (!connector.model().isDebezium() || options.presets.contains("debezium")) {
       planSettings(plan, connector, result);
     } else if (!readers.confirmed().contains(connector)) {
@@ -275,6 +276,19 @@ final class Deployment {
               .formatted(connector, result.model().carriesBytes() ? " and OutboxConverter" : ""),
           () -> update(result));
     }
+  }
+
+  /** Says that an existing connector keeps its topics, because a change would reorder events. */
+  private void warnOfUnusedTopicPattern(Plan plan, Rendered connector) {
+    Map<String, String> wanted = options.topicSettings(target.relay());
+    if (connector.config().entrySet().containsAll(wanted.entrySet())) {
+      return;
+    }
+    List<String> flags = new ArrayList<>();
+    wanted.forEach((key, value) -> flags.add("--set '%s=%s'".formatted(key, value)));
+    plan.warn(
+        "Connector %s keeps its topic names, because --topic-pattern applies only to a new connector. To send later events to other topics, add %s"
+            .formatted(connector.name(), String.join(" ", flags)));
   }
 
   private void planSettings(Plan plan, Connector connector, Rendered result) {

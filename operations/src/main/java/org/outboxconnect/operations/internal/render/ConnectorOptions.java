@@ -312,8 +312,9 @@ public final class ConnectorOptions {
         setCdc(config, names.slots().get(shard), names.publications().get(shard));
       } else {
         config.put("table", names.table());
-        config.compute("topic.pattern", (key, old) -> topicPattern);
+        config.remove("topic.pattern");
       }
+      config.putAll(topicSettings(kind));
       applySettings(config);
       failWhereParkingCannotWork(config);
       connectors.add(new Rendered(shardName, config));
@@ -326,11 +327,22 @@ public final class ConnectorOptions {
     config.put("publication.name", shardPublication);
     config.computeIfPresent(
         "heartbeat.action.query", (key, query) -> query.replace("'outbox'", "'" + shardSlot + "'"));
-    if (topicPattern != null) {
-      config.put("transforms.guard.topic.pattern", topicPattern);
-      config.put(
+  }
+
+  /** The keys that {@code --topic-pattern} sets in a new connector. */
+  public Map<String, String> topicSettings(Relay kind) {
+    Map<String, String> given = new LinkedHashMap<>();
+    if (topicPattern == null) {
+      return given;
+    }
+    if (kind == Relay.CDC) {
+      given.put("transforms.guard.topic.pattern", topicPattern);
+      given.put(
           "transforms.outbox.route.topic.replacement",
           topicPattern.replace(AGGREGATE_TYPE, "${routedByValue}"));
+    } else {
+      given.put("topic.pattern", topicPattern);
     }
+    return given;
   }
 }

@@ -66,6 +66,8 @@ class InstallIT {
                     .out()
                     .contains(new String(event.headers().lastHeader("eventId").value(), UTF_8)));
     assertThat(install(shop.ctl()).exits(0).out()).doesNotContain("test event");
+    assertThat(install(shop.ctl(), "--topic-pattern=shop.${aggregate_type}").exits(0).text())
+        .contains("--set 'transforms.outbox.route.topic.replacement=shop.${routedByValue}'");
     assertThat(shop.rest().config(shop.name())).isEqualTo(config);
 
     // The test event counts as undelivered until the slot has confirmed it.
