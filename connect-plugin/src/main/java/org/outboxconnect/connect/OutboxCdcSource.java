@@ -1,9 +1,11 @@
 package org.outboxconnect.connect;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.Optional;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.connect.connector.Task;
@@ -16,6 +18,9 @@ import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.connect.internal.cdc.RecoveryWatch;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
+import org.outboxconnect.connect.internal.delivery.StandingRestart;
+import org.outboxconnect.contract.internal.Queries;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
@@ -96,10 +101,13 @@ public final class OutboxCdcSource extends SourceConnector {
       `events-released-total`, `events-unspilled-total`, `events-parked-total` and `possible-gaps-total`.
       """;
 
-  /** Connect restarts a task, also a failed one, when its configuration changes. */
-  private static final String RESTART_KEY = "task.restart.id";
+  private static final String IS_SLOT_ACTIVE =
+      "SELECT FROM pg_catalog.pg_replication_slots WHERE slot_name = ? AND active";
+
+  private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
   private volatile Map<String, String> taskSettings = Map.of();
+  private volatile @Nullable StandingRestart restart;
   private @Nullable RecoveryWatch watch;
   private @Nullable RestartChannel restarts;
 
@@ -110,28 +118,39 @@ public final class OutboxCdcSource extends SourceConnector {
   public void start(Map<String, String> settings) {
     SingleRelease.require();
     taskSettings = new HashMap<>(settings);
-    watch =
-        RecoveryWatch.start(
-            new CdcConfig(settings), context().offsetStorageReader(), this::restartTask);
-    restarts = new RestartChannel(settings, () -> CdcTask.connect(new CdcConfig(settings)));
-    restarts.listen(this::restartTask);
+    CdcConfig config = new CdcConfig(settings);
+    StandingRestart standing =
+        new StandingRestart(
+            String.valueOf(settings.get("name")),
+            Ticker.SYSTEM,
+            context::requestTaskReconfiguration,
+            tasks -> isSlotUnused(config));
+    restart = standing;
+    watch = RecoveryWatch.start(config, context().offsetStorageReader(), standing::restart);
+    restarts = new RestartChannel(settings, () -> CdcTask.connect(config));
+    restarts.listen(standing);
   }
 
-  private void restartTask() {
-    restartTask(RESTART_KEY, UUID.randomUUID().toString());
-  }
-
-  private synchronized void restartTask(String key, String value) {
-    Map<String, String> changed = new HashMap<>(taskSettings);
-    changed.put(key, value);
-    taskSettings = changed;
-    context.requestTaskReconfiguration();
+  /** Empty if the database cannot be asked. */
+  private static Optional<Boolean> isSlotUnused(CdcConfig config) {
+    try (Connection connection = CdcTask.connect(config)) {
+      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
+      return Optional.of(
+          Queries.query(connection, IS_SLOT_ACTIVE, row -> true, config.slot()).isEmpty());
+    } catch (SQLException | RuntimeException e) {
+      return Optional.empty();
+    }
   }
 
   /** A slot has one reader. */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
-    return List.of(new HashMap<>(taskSettings));
+    Map<String, String> task = new HashMap<>(taskSettings);
+    StandingRestart standing = restart;
+    if (standing != null) {
+      task.putAll(standing.settingsOfTasks(1));
+    }
+    return List.of(task);
   }
 
   @Override

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.config.Config;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
@@ -16,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.connect.internal.MaskedErrors;
 import org.outboxconnect.connect.internal.delivery.RestartChannel;
+import org.outboxconnect.connect.internal.delivery.StandingRestart;
 import org.outboxconnect.connect.internal.delivery.StoreRestarts;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.postgresql.internal.PostgresStore;
 import org.outboxconnect.postgresql.internal.Problem;
 import org.outboxconnect.postgresql.internal.Reports;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
@@ -113,6 +117,7 @@ public final class PollingOutboxSource extends SourceConnector {
       """;
 
   private volatile Map<String, String> settings = Map.of();
+  private volatile @Nullable StandingRestart restart;
   private Runnable stopListening = () -> {};
 
   /** Called by Connect. */
@@ -125,33 +130,56 @@ public final class PollingOutboxSource extends SourceConnector {
     if (context == null) {
       return;
     }
+    StandingRestart standing =
+        new StandingRestart(
+            String.valueOf(given.get("name")),
+            Ticker.SYSTEM,
+            context::requestTaskReconfiguration,
+            tasks -> hasUnownedBucket(given, tasks));
+    restart = standing;
     if (given.get(DatabaseSettings.URL_CONFIG) == null) {
       RestartChannel channel =
           new RestartChannel(given, () -> new DatabaseSettings(new PollingConfig(given)).open());
-      channel.listen(this::restartTasks);
+      channel.listen(standing);
       stopListening = channel::close;
     } else {
       StoreRestarts channel = new StoreRestarts(given, new PollingConfig(given).urlStore());
-      channel.listen(this::restartTasks);
+      channel.listen(standing);
       stopListening = channel::close;
     }
   }
 
-  /** Connect restarts a task, also a failed one, when its configuration changes. */
-  private void restartTasks(String key, String value) {
-    Map<String, String> changed = new HashMap<>(settings);
-    changed.put(key, value);
-    settings = changed;
-    context.requestTaskReconfiguration();
+  /**
+   * Whether one of these tasks does not own its first bucket, whose number is the task's index. A
+   * store shows that only by granting the bucket, so a starting task can have to wait a second.
+   *
+   * @return empty if the store cannot be asked
+   */
+  private static Optional<Boolean> hasUnownedBucket(Map<String, String> given, Set<Integer> tasks) {
+    PollingConfig config = new PollingConfig(given);
+    try (OutboxStore store = config.hasUrl() ? config.urlStore() : postgresStore(config);
+        StoreSession session = store.open()) {
+      return Optional.of(!session.acquire(tasks).isEmpty());
+    } catch (StoreException | RuntimeException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static PostgresStore postgresStore(PollingConfig config) {
+    return config.store(
+        new Reports(new DatabaseSettings(config), null), PostgresStore.CHECK_INTERVAL);
   }
 
   /** Each task has its share of the buckets; more tasks than those would have nothing to do. */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
     int count = Math.min(maxTasks, StoreSession.BUCKETS);
+    StandingRestart standing = restart;
+    Map<String, String> ofRestart = standing == null ? Map.of() : standing.settingsOfTasks(count);
     List<Map<String, String>> tasks = new ArrayList<>();
     for (int index = 0; index < count; index++) {
       Map<String, String> task = new HashMap<>(settings);
+      task.putAll(ofRestart);
       task.put(PollingOutboxTask.INDEX, Integer.toString(index));
       task.put(PollingOutboxTask.COUNT, Integer.toString(count));
       tasks.add(task);
@@ -223,8 +251,7 @@ public final class PollingOutboxSource extends SourceConnector {
         return List.of(new Problem(DatabaseSettings.URL_CONFIG, String.valueOf(e.getMessage())));
       }
     }
-    PostgresStore store =
-        config.store(new Reports(new DatabaseSettings(config), null), PostgresStore.CHECK_INTERVAL);
+    PostgresStore store = postgresStore(config);
     List<Problem> problems = store.problems();
     return problems.isEmpty() && given.get(ExplicitTopics.KEY) == null
         ? store.omittedTopics()

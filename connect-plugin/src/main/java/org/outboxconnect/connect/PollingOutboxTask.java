@@ -91,13 +91,17 @@ public final class PollingOutboxTask extends SourceTask {
         settings.getOrDefault("errors.tolerance", "").strip().equalsIgnoreCase("all");
     if (config.hasUrl()) {
       store = config.urlStore();
-      startDelivery(settings, Feedback.of(store, new StoreRestarts(settings, store)));
+      StoreRestarts restarts = new StoreRestarts(settings, store);
+      restarts.answer(settings, index);
+      startDelivery(settings, Feedback.of(store, restarts));
     } else {
       DatabaseSettings database = new DatabaseSettings(config);
       Reports reports = new Reports(database, null);
       PostgresStore postgres = config.store(reports, checkInterval);
       store = postgres;
-      startDelivery(settings, Feedback.of(reports, new RestartChannel(settings, database)));
+      RestartChannel restarts = new RestartChannel(settings, database);
+      restarts.answer(settings, index);
+      startDelivery(settings, Feedback.of(reports, restarts));
       postgres.tryToRegister();
     }
   }

@@ -192,6 +192,9 @@ final class CdcSimulation {
     inSomeSeeds(40, 3, this::stallPartition);
     inSomeSeeds(15, 1, this::denyAllTopics);
     inSomeSeeds(30, 3, this::lockTable);
+    inSomeSeeds(25, 2, worker::loseConnector);
+    inSomeSeeds(25, 2, worker::loseMessages);
+    inSomeSeeds(30, 3, worker::failRequestedStarts);
     inSomeSeeds(30, 2, schedule.noted("5 seconds pass", () -> schedule.blockFor(5_000)));
     inSomeSeeds(
         30, 2, () -> worker.chain.set(schedule.oneOf(List.of(MemoryChain.Outage.values()))));
@@ -281,6 +284,7 @@ final class CdcSimulation {
 
   private void repairTopics() {
     worker.chain.set(MemoryChain.Outage.NONE);
+    worker.repairRestarts();
     if (broker.repairTopics()) {
       schedule.note("repair the topics");
     }
@@ -419,6 +423,9 @@ final class CdcSimulation {
       disruptions.add(() -> new StalledPartition(schedule, broker, worker, heartbeatTopic()));
     }
     disruptions.add(() -> new LockedTable(schedule, server.locks));
+    if (parks) { // otherwise an operator restarts a failed task
+      disruptions.add(() -> new HinderedRestart(schedule, broker, worker, heartbeatTopic()));
+    }
     return disruptions;
   }
 

@@ -16,6 +16,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.Problem;
 import org.outboxconnect.connect.internal.cdc.store.CdcStore;
+import org.outboxconnect.connect.internal.delivery.SimulatedConnector;
 import org.outboxconnect.connect.internal.delivery.SimulatedDelivery;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -56,6 +57,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   final MemoryChain chain;
   final boolean hasMetrics;
+  final SimulatedConnector connector;
 
   private final CdcConfig config;
   private final boolean parks;
@@ -68,7 +70,11 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   private final List<SteppedThread> threads = new ArrayList<>();
   private final List<Delayed> delayed = new ArrayList<>();
   private Position storedOffset = Position.NONE;
-  private String restartRequest = "";
+  private Map<String, String> taskSettings = Map.of();
+  private boolean isStartRequested;
+  private boolean failsRequestedStarts;
+  private boolean isConnectorLost;
+  private int failedStarts;
   private boolean needsOffsetReset;
   private boolean isFailed;
   private SimulatedDelivery surroundings;
@@ -98,6 +104,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     this.broker = broker;
     this.schedule = schedule;
     this.ledger = ledger;
+    this.connector = new SimulatedConnector(schedule, this::reconfigure, () -> task == null);
     this.chain = new MemoryChain(schedule.chance(70));
     this.hasMetrics = schedule.chance(75);
     this.habits =
@@ -137,9 +144,17 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
   }
 
   private void start() {
+    if (isStartRequested && failsRequestedStarts) {
+      schedule.note("an SMT fails in configure");
+      failedStarts++;
+      isFailed = true;
+      return;
+    }
+    isStartRequested = false;
     schedule.note("start a task");
     Map<String, String> settings = new HashMap<>(config.given());
-    settings.put(SimulatedDelivery.REQUEST_KEY, restartRequest);
+    settings.putAll(taskSettings);
+    connector.answer(settings);
     surroundings = new SimulatedDelivery(this, schedule);
     producer =
         new MemoryProducer(
@@ -280,6 +295,7 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
     List<Delayed> due = delayed.stream().filter(each -> each.atNanos <= schedule.nanos()).toList();
     delayed.removeAll(due);
     due.forEach(each -> each.work.run());
+    connector.runDueJobs();
   }
 
   @Override
@@ -308,14 +324,67 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   @Override
   public void restart(String request) {
-    requestedRestarts++;
-    restartRequest = request;
-    isFailed = false;
     schedule.note("request " + request);
+    connector.request(request);
+  }
+
+  private void reconfigure() {
+    requestedRestarts++;
+    isStartRequested = true;
+    applyTaskSettings();
+  }
+
+  /** Connect restarts the task only if its settings have changed. */
+  private void applyTaskSettings() {
+    if (taskSettings.equals(connector.taskSettings())) {
+      return;
+    }
+    taskSettings = connector.taskSettings();
+    isFailed = false;
     if (task != null && producer.isStalled()) {
       schedule.blockFor(GRACEFUL_STOP_MILLIS);
     }
     stop("the connector restarts it");
+  }
+
+  /** The worker with the Connector object dies. The task runs on another one. */
+  void loseConnector() {
+    if (!isConnectorLost) {
+      schedule.note("the Connector's worker dies");
+      isConnectorLost = true;
+      connector.setListening(false);
+    }
+  }
+
+  /** The Connector object keeps its state, but receives nothing. */
+  void loseMessages() {
+    schedule.note("the Connector does not listen");
+    connector.setListening(false);
+  }
+
+  /** No other start fails, because that would stop a plain connector too. */
+  void failRequestedStarts() {
+    failsRequestedStarts = true;
+  }
+
+  /** Ends the faults that hinder a restart. */
+  void repairRestarts() {
+    failsRequestedStarts = false;
+    if (isConnectorLost && callsInProgress == 0) {
+      schedule.note("another worker starts the Connector");
+      isConnectorLost = false;
+      connector.replace();
+      applyTaskSettings();
+    }
+    connector.setListening(!isConnectorLost);
+  }
+
+  boolean isFailed() {
+    return isFailed;
+  }
+
+  int failedStarts() {
+    return failedStarts;
   }
 
   int requestedRestarts() {
@@ -324,7 +393,9 @@ final class MemoryWorker implements SimulatedDelivery.Worker {
 
   /** An operator restarts the connector, which then has no history. */
   void restartConnector() {
-    restartRequest = "";
+    connector.replace();
+    connector.forgetMessages();
+    taskSettings = Map.of();
     isFailed = false;
     delayed.clear();
     stop("an operator restarts the connector");

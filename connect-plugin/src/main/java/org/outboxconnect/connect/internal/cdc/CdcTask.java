@@ -63,6 +63,8 @@ public final class CdcTask extends SourceTask {
   @Override
   public synchronized void start(Map<String, String> given) {
     SingleRelease.require();
+    RestartChannel restarts = new RestartChannel(given, () -> connect(new CdcConfig(given)));
+    restarts.answer(given, 0);
     List<Problem> problems = CdcValidation.settingProblems(new CdcConfig(given));
     if (!problems.isEmpty()) {
       throw new Problem.Blocked(problems.get(0));
@@ -72,9 +74,7 @@ public final class CdcTask extends SourceTask {
     PostgresCdcStore.Reader reader = reader();
     TaskMetrics.register(progress.counters, context);
     Connections connections = () -> connect(config);
-    Feedback feedback =
-        Feedback.of(
-            new Reports(connections, config.slot()), new RestartChannel(settings, connections));
+    Feedback feedback = Feedback.of(new Reports(connections, config.slot()), restarts);
     RelaySource events = new RelaySource(config);
     source = events;
     Delivery started =

@@ -33,16 +33,26 @@ public final class RecoveryWatch implements AutoCloseable {
   /** At the default intervals, Connect commits the offset of a running task twice in that time. */
   private static final int CHECKS_PER_OFFSET = 30;
 
+  /** Restarts the task. */
+  public interface Restart {
+    /**
+     * Returns without waiting for the task.
+     *
+     * @param isRecovered whether the checks pass, so that the new task is expected to work
+     */
+    void run(boolean isRecovered);
+  }
+
   private final CdcConfig config;
   private final OffsetStorageReader offsets;
-  private final Runnable restartTask;
+  private final Restart restartTask;
   private final ScheduledExecutorService thread;
   private @Nullable CdcConnection database;
   private @Nullable Problem blockedBy;
   private int rejectedLogins;
   private @Nullable Map<String, Object> lastOffset;
 
-  private RecoveryWatch(CdcConfig config, OffsetStorageReader offsets, Runnable restartTask) {
+  private RecoveryWatch(CdcConfig config, OffsetStorageReader offsets, Restart restartTask) {
     this.offsets = offsets;
     this.config = config;
     this.restartTask = restartTask;
@@ -53,7 +63,7 @@ public final class RecoveryWatch implements AutoCloseable {
 
   /** Checks once per heartbeat interval until it is closed. */
   public static RecoveryWatch start(
-      CdcConfig config, OffsetStorageReader offsets, Runnable restartTask) {
+      CdcConfig config, OffsetStorageReader offsets, Restart restartTask) {
     RecoveryWatch watch = new RecoveryWatch(config, offsets, restartTask);
     long interval = config.heartbeatInterval().toMillis();
     var unused =
@@ -97,7 +107,7 @@ public final class RecoveryWatch implements AutoCloseable {
         LOG.warn(
             "The connector cannot log in, and the task of slot [{}] makes no progress. Restarting the task. [Hint: after changing the credentials, restart the connector too]",
             config.slot());
-        restartTask.run();
+        restartTask.run(false);
       }
       lastOffset = offset;
     } catch (RuntimeException e) {
@@ -108,7 +118,7 @@ public final class RecoveryWatch implements AutoCloseable {
   private void update(@Nullable Problem problem) {
     if (blockedBy != null && !blockedBy.equals(problem)) {
       LOG.info("The result of checking slot [{}] has changed. Restarting the task", config.slot());
-      restartTask.run();
+      restartTask.run(problem == null);
     }
     blockedBy = problem;
   }

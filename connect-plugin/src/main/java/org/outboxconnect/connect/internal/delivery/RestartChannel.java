@@ -4,23 +4,27 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.postgresql.internal.Connections;
 import org.outboxconnect.postgresql.internal.Jdbc;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries a task's request for a restart to its connector. Only a restart gives a task a new
- * producer, only the connector can cause one, and the two may run on different workers. They share
- * the database, so the request is a PostgreSQL notification. Requests from other roles are ignored.
+ * Carries a task's request for a restart to its connector, and its successor's answer. Only a
+ * restart gives a task a new producer, only the connector can cause one, and the two may run on
+ * different workers. They share the database, so each message is a PostgreSQL notification. The
+ * connector ignores those of other roles.
  */
 public final class RestartChannel implements AutoCloseable {
 
@@ -30,13 +34,14 @@ public final class RestartChannel implements AutoCloseable {
   private static final int WAITS_PER_PING = 20;
   private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
-  /** The sender stays connected until it gets this reply, so the listener can look up its role. */
+  /** The sender stays connected for this long, so the listener can look up its role. */
+  private static final int REPLY_SECONDS = 2;
+
+  /**
+   * Lets the sender stop repeating its message. A request that stands gets it only after the tasks
+   * have answered, because the connector's worker can die before that. 0.7.0 replies at once.
+   */
   private static final String RECEIVED = "received ";
-
-  /** A connector that was reconnecting gets a later one. */
-  private static final int MAX_REPEATS = 3;
-
-  private static final int MAX_ATTEMPTS = 120;
 
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING.with("application_name", "outbox-restarts");
@@ -49,6 +54,8 @@ public final class RestartChannel implements AutoCloseable {
   private final String channel;
   private final Connections connections;
   private final CountDownLatch closed = new CountDownLatch(1);
+  private final AtomicLong requests = new AtomicLong();
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** Does not connect yet. */
   public RestartChannel(Map<String, String> settings, Connections connections) {
@@ -57,12 +64,8 @@ public final class RestartChannel implements AutoCloseable {
     this.connections = connections;
   }
 
-  /**
-   * Listens on a thread of its own until it is closed.
-   *
-   * @param restart gets the key and value of a setting with which to reconfigure the tasks
-   */
-  public void listen(BiConsumer<String, String> restart) {
+  /** Listens on a thread of its own until it is closed. */
+  public void listen(StandingRestart restart) {
     Runnable attempt = Daemons.repeatable(() -> listenUntilFailure(restart));
     start(
         () -> {
@@ -76,23 +79,20 @@ public final class RestartChannel implements AutoCloseable {
         });
   }
 
-  private void listenUntilFailure(BiConsumer<String, String> restart) {
+  private void listenUntilFailure(StandingRestart restart) {
     try (Connection connection = connections.open();
         Statement statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
       statement.execute("LISTEN " + channel);
+      restart.listensAgain();
       for (long waits = 1; closed.getCount() > 0; waits++) {
         for (PGNotification received :
             connection.unwrap(PGConnection.class).getNotifications(WAIT_MILLIS)) {
-          RestartRequest request = RestartRequest.parse(received.getParameter());
-          if (!request.equals(RestartRequest.NONE)
-              && isOwnRole(connection, received.getPID())
-              && closed.getCount() > 0) {
-            LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
-            restart.accept(RestartRequest.KEY, request.text());
-            Queries.run(connection, NOTIFY, channel, RECEIVED + request.atMillis());
-          }
+          take(received, connection, restart);
+        }
+        if (closed.getCount() > 0) {
+          restart.repeatIfDue();
         }
         if (waits % WAITS_PER_PING == 0) {
           statement.execute("SELECT 1");
@@ -103,52 +103,76 @@ public final class RestartChannel implements AutoCloseable {
     }
   }
 
+  private void take(PGNotification received, Connection connection, StandingRestart restart)
+      throws SQLException {
+    RestartRequest request = RestartRequest.parse(received.getParameter());
+    Optional<RestartAnswer> answer = RestartAnswer.parse(received.getParameter());
+    if ((request.equals(RestartRequest.NONE) && answer.isEmpty())
+        || !isOwnRole(connection, received.getPID())
+        || closed.getCount() == 0) {
+      return;
+    }
+    if (answer.isPresent()) {
+      restart.take(answer.get());
+      Queries.run(connection, NOTIFY, channel, RECEIVED + answer.get().text());
+      if (restart.isAnswered()) { // otherwise the request could outlive this connector
+        Queries.run(connection, NOTIFY, channel, RECEIVED + answer.get().requestMillis());
+      }
+    } else if (restart.take(request)) {
+      Queries.run(connection, NOTIFY, channel, RECEIVED + request.atMillis());
+    }
+  }
+
   /** Any role can send a notification. */
   private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
     return !Queries.query(connection, IS_OWN_ROLE, row -> true, pid).isEmpty();
   }
 
-  /** Returns at once. It retries for ten minutes while the database is unavailable. */
+  /** Returns at once, and repeats the request until it is answered or the task sends another. */
   void send(RestartRequest request) {
+    long number = requests.incrementAndGet();
+    String text = request.standing().text();
+    Resending resending = Resending.ofRequest(Ticker.SYSTEM);
     start(
-        () -> {
-          try {
-            for (int attempt = 1;
-                !notifies(request, attempt) && attempt < MAX_ATTEMPTS;
-                attempt++) {
-              TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
-            }
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+        () ->
+            resending.until(
+                () -> requests.get() != number || notifies(text, RECEIVED + request.atMillis())));
   }
 
-  private boolean notifies(RestartRequest request, int attempt) {
+  /** Tells the connector that Connect has started a task, if it waits for that. Returns at once. */
+  public void answer(Map<String, String> taskSettings, int task) {
+    RestartAnswer.of(taskSettings, task)
+        .filter(answer -> answer.restartId() != 0)
+        .map(RestartAnswer::text)
+        .ifPresent(
+            text ->
+                start(
+                    () ->
+                        Resending.ofAnswer(Ticker.SYSTEM)
+                            .until(() -> notifies(text, RECEIVED + text))));
+  }
+
+  /** Returns false if the message has to be sent again. */
+  private boolean notifies(String message, String reply) {
     try (Connection connection = connections.open()) {
+      connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
       Queries.execute(connection, "LISTEN " + channel);
-      for (int repeat = 0; repeat < MAX_REPEATS; repeat++) {
-        Queries.run(connection, NOTIFY, channel, request.text());
-        if (isReceived(connection.unwrap(PGConnection.class), request)) {
-          break;
-        }
-      }
-      return true;
+      Queries.run(connection, NOTIFY, channel, message);
+      return receives(connection.unwrap(PGConnection.class), reply);
     } catch (SQLException e) {
-      if (attempt == 1) {
-        LOG.warn("Cannot ask connector [{}] for a restart: {}", connector, e.getMessage());
+      if (!hasWarned.getAndSet(true)) {
+        LOG.warn("Cannot notify connector [{}] about a restart: {}", connector, e.getMessage());
       }
       return !Jdbc.isTransient(e);
     }
   }
 
-  private static boolean isReceived(PGConnection connection, RestartRequest request)
-      throws SQLException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RECONNECT_SECONDS);
+  private static boolean receives(PGConnection connection, String reply) throws SQLException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(REPLY_SECONDS);
     while (System.nanoTime() - deadline < 0) {
-      for (PGNotification reply : connection.getNotifications(WAIT_MILLIS)) {
-        if (reply.getParameter().equals(RECEIVED + request.atMillis())) {
+      for (PGNotification received : connection.getNotifications(WAIT_MILLIS)) {
+        if (received.getParameter().equals(reply)) {
           return true;
         }
       }

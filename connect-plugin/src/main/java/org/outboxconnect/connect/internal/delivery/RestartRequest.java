@@ -29,6 +29,9 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
       Pattern.compile(
           "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
+  /** The last item of a request that stands. Earlier releases pass it on, and ignore it. */
+  private static final String STANDS = ",until-answered";
+
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
   /** Tasks write only the first two. The others are those of 0.6.0 and earlier. */
@@ -54,6 +57,16 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
         .forEach(window -> windows.put(window.group(1), Long.valueOf(window.group(2))));
     return new RestartRequest(
         Reason.valueOf(form.group(1)), Long.parseLong(form.group(2)), form.group(3), windows);
+  }
+
+  /** The same request, which its sender and the connector repeat until it is answered. */
+  RestartRequest standing() {
+    return new RestartRequest(reason, atMillis, topics + STANDS, windows);
+  }
+
+  /** False for the request of a task of 0.7.0, whose successor is unlikely to answer. */
+  boolean stands() {
+    return topics.endsWith(STANDS);
   }
 
   List<String> topicList() {

@@ -4,23 +4,35 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.outboxconnect.contract.internal.Daemons;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A {@link RestartChannel} for stores without notifications: the connector polls for requests. */
+/**
+ * A {@link RestartChannel} for stores without notifications. The store keeps one message, which the
+ * connector polls. A request stays there until an answer replaces it. Two tasks can overwrite each
+ * other's message, so each reads the store until it sees the effect of its own.
+ */
 public final class StoreRestarts implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreRestarts.class);
   private static final int POLL_SECONDS = 2;
-  private static final int MAX_ATTEMPTS = 300;
+
+  private interface Attempt {
+    /** Returns false if it has to be repeated. */
+    boolean run() throws StoreException;
+  }
 
   private final String connector;
   private final OutboxStore store;
   private final CountDownLatch closed = new CountDownLatch(1);
+  private final AtomicLong requests = new AtomicLong();
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** Does not connect yet. */
   public StoreRestarts(Map<String, String> settings, OutboxStore store) {
@@ -29,74 +41,121 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /** Polls on a thread of its own until it is closed, and then closes the store. */
-  public void listen(BiConsumer<String, String> restart) {
+  public void listen(StandingRestart restart) {
     start(
         () -> {
           try (store) {
-            Optional<String> seen =
-                read(Optional.empty()); // an earlier request was for other tasks
-            while (!closed.await(POLL_SECONDS, TimeUnit.SECONDS)) {
-              Optional<String> last = read(seen);
-              if (seen.isPresent() && !last.equals(seen)) {
-                last.ifPresent(message -> forward(message, restart));
+            Optional<String> first = Optional.empty();
+            do {
+              Optional<String> last = read();
+              first = first.or(() -> last);
+              if (last.isPresent() && closed.getCount() > 0) {
+                take(last.get(), last.equals(first), restart);
+              } else {
+                restart.listensAgain();
               }
-              seen = last;
-            }
+            } while (!closed.await(POLL_SECONDS, TimeUnit.SECONDS));
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
           }
         });
   }
 
-  private Optional<String> read(Optional<String> onFailure) {
+  /** Empty if the store cannot be read. */
+  private Optional<String> read() {
     try {
-      return Optional.of(store.lastPost().orElse(""));
+      return Optional.of(lastMessage());
     } catch (VirtualMachineError retriedByTheNextPoll) {
-      return onFailure;
+      return Optional.empty();
     } catch (StoreException | RuntimeException e) {
       LOG.debug(
           "Cannot read the restart requests of connector [{}]: {}", connector, e.getMessage());
-      return onFailure;
+      return Optional.empty();
     }
   }
 
-  private void forward(String message, BiConsumer<String, String> restart) {
-    RestartRequest request =
-        RestartRequest.parse(
-            message.startsWith(connector + " ") ? message.substring(connector.length() + 1) : null);
-    if (!request.equals(RestartRequest.NONE)) {
-      LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
-      restart.accept(RestartRequest.KEY, request.text());
-    }
+  /** An empty string if it is for another connector. */
+  private String lastMessage() throws StoreException {
+    return store
+        .lastPost()
+        .filter(message -> message.startsWith(connector + " "))
+        .map(message -> message.substring(connector.length() + 1))
+        .orElse("");
   }
 
   /**
-   * Returns at once, and retries for ten minutes while the store is unavailable. The task may have
-   * stopped, and closed its store, before this is done.
+   * Nothing replaces a request of 0.7.0, so one that precedes the connector was for other tasks.
    */
-  void send(RestartRequest request) {
-    start(
-        () -> {
-          try (store) {
-            for (int attempt = 1; !posts(request, attempt) && attempt < MAX_ATTEMPTS; attempt++) {
-              TimeUnit.SECONDS.sleep(POLL_SECONDS);
-            }
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+  private static void take(String message, boolean precedesConnector, StandingRestart restart) {
+    RestartRequest request = RestartRequest.parse(message);
+    if (request.stands() || !(precedesConnector || request.equals(RestartRequest.NONE))) {
+      restart.take(request);
+    }
+    RestartAnswer.parse(message).ifPresent(restart::take);
+    Daemons.repeatable(restart::repeatIfDue).run();
   }
 
-  /** Returns false if another attempt can succeed. */
-  private boolean posts(RestartRequest request, int attempt) {
-    try {
-      store.post(connector + " " + request.text());
-      return true;
-    } catch (StoreException e) {
-      if (attempt == 1) {
-        LOG.warn("Cannot ask connector [{}] for a restart: {}", connector, e.getMessage());
+  /** Returns at once, and keeps the request in the store until it is answered or replaced. */
+  void send(RestartRequest request) {
+    long number = requests.incrementAndGet();
+    RestartRequest standing = RestartRequest.parse(request.standing().text()); // as it is read
+    AtomicBoolean isPosted = new AtomicBoolean();
+    resend(
+        Resending.ofRequest(Ticker.SYSTEM),
+        () -> requests.get() != number || isRequestSettled(standing, isPosted));
+  }
+
+  private boolean isRequestSettled(RestartRequest request, AtomicBoolean isPosted)
+      throws StoreException {
+    if (isPosted.get()) {
+      String message = lastMessage();
+      RestartRequest stored = RestartRequest.parse(message);
+      if (stored.atMillis() >= request.atMillis()) {
+        return !stored.equals(request); // the other one restarts all tasks too
+      } else if (RestartAnswer.parse(message).filter(each -> each.follows(request)).isPresent()) {
+        return true;
       }
-      return e.kind() != StoreException.Kind.TRANSIENT;
+    }
+    store.post(connector + " " + request.text());
+    isPosted.set(true);
+    return false;
+  }
+
+  /** Tells the connector that Connect has started a task, if it waits for that. Returns at once. */
+  public void answer(Map<String, String> taskSettings, int task) {
+    RestartAnswer.of(taskSettings, task)
+        .ifPresent(own -> resend(Resending.ofAnswer(Ticker.SYSTEM), () -> isAnswerSettled(own)));
+  }
+
+  private boolean isAnswerSettled(RestartAnswer own) throws StoreException {
+    String message = lastMessage();
+    Optional<RestartAnswer> stored = RestartAnswer.parse(message);
+    RestartAnswer merged = stored.map(own::with).orElse(own);
+    boolean isOutdated =
+        !own.follows(RestartRequest.parse(message))
+            || stored.filter(other -> other.restartId() > own.restartId()).isPresent();
+    if (isOutdated || stored.equals(Optional.of(merged))) {
+      return true;
+    }
+    store.post(connector + " " + merged.text());
+    return false;
+  }
+
+  /** The task may have stopped, and closed its store, so each attempt closes it again. */
+  private void resend(Resending resending, Attempt attempt) {
+    start(() -> resending.until(() -> isLast(attempt)));
+  }
+
+  private boolean isLast(Attempt attempt) {
+    try (store) {
+      return attempt.run();
+    } catch (VirtualMachineError retriedByTheNextAttempt) {
+      return false;
+    } catch (StoreException | RuntimeException e) {
+      if (!hasWarned.getAndSet(true)) {
+        LOG.warn("Cannot notify connector [{}] about a restart: {}", connector, e.getMessage());
+      }
+      return e instanceof StoreException failure && failure.kind() != StoreException.Kind.TRANSIENT;
     }
   }
 

@@ -9,6 +9,7 @@
  *       {@code TopicWatch} observes Kafka.
  *   <li>The package {@code policy} decides. {@code Supervisor} keeps its history, and requests the
  *       restarts.
+ *   <li>In the connector, {@code StandingRestart} repeats a restart until the tasks have answered.
  * </ul>
  */
 @NullMarked

@@ -32,7 +32,7 @@ class TaskFailuresIT {
             RecoveryWatch.start(
                 new CdcConfig(database.settings("database.port", "" + proxy.port())),
                 task,
-                restarts::incrementAndGet)) {
+                isRecovered -> restarts.incrementAndGet())) {
       task.await(0);
       database.dropSlots();
 
@@ -67,7 +67,7 @@ class TaskFailuresIT {
       CountingOffsets offsets = new CountingOffsets(task, new AtomicInteger());
       task.await(0);
       try (RecoveryWatch watch =
-          RecoveryWatch.start(outdated, offsets, restarts::incrementAndGet)) {
+          RecoveryWatch.start(outdated, offsets, isRecovered -> restarts.incrementAndGet())) {
         task.pollUntil(() -> offsets.reads.get() >= 2);
         database.dropSlots();
         assertThat(restarts).hasValue(0);

@@ -8,14 +8,15 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
@@ -28,8 +29,11 @@ class RestartChannelIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void should_pass_on_only_the_requests_of_its_own_role() throws Exception {
-    List<String> restarts = new CopyOnWriteArrayList<>();
+  void should_pass_on_only_the_requests_of_its_own_role_and_then_the_answer() throws Exception {
+    AtomicInteger restarts = new AtomicInteger();
+    StandingRestart restart =
+        new StandingRestart(
+            "any", Ticker.SYSTEM, restarts::incrementAndGet, tasks -> Optional.empty());
     RestartRequest own = new RestartRequest(Reason.STALLED, 2, "t", Map.of("t", 4_096L));
     try (WorkFolder folder = WorkFolder.create();
         PostgresServer postgres = PostgresServer.builder().start(folder);
@@ -41,15 +45,22 @@ class RestartChannelIT {
                 SETTINGS,
                 () -> DriverManager.getConnection(postgres.jdbcUrl(), "other", "secret"))) {
       statement.execute("CREATE ROLE other LOGIN PASSWORD 'secret'");
-      channel.listen((key, value) -> restarts.add(value));
+      channel.listen(restart);
       Wait.require("the listener", TIMEOUT, () -> hasRun(statement, "LISTEN%"));
 
       ofOtherRole.send(new RestartRequest(Reason.MISSING_TOPIC, 1, "t", Map.of()));
       Wait.require("the other request", TIMEOUT, () -> hasRun(statement, "%pg_notify%"));
       channel.send(own);
 
-      Wait.require("a restart", TIMEOUT, () -> !restarts.isEmpty());
-      assertThat(restarts).map(RestartRequest::parse).containsExactly(own);
+      Wait.require("a restart", TIMEOUT, () -> restarts.get() > 0);
+      Map<String, String> ofTask = restart.settingsOfTasks(1);
+      assertThat(ofTask).containsEntry(RestartRequest.KEY, own.standing().text());
+      assertThat(restart.isAnswered()).isFalse();
+
+      channel.answer(ofTask, 0);
+
+      Wait.require("the answer", TIMEOUT, restart::isAnswered);
+      assertThat(restarts).hasValue(1);
     }
   }
 

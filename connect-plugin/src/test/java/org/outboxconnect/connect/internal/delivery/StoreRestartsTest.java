@@ -5,38 +5,55 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
+import org.outboxconnect.relay.internal.engine.Ticker;
 import org.outboxconnect.relay.store.OutboxStore;
 import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
+import org.outboxconnect.stack.process.Wait;
 
 class StoreRestartsTest {
 
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
   @Test
-  void should_pass_on_a_request_after_a_failed_write_and_a_failed_read() {
+  void should_keep_a_request_for_a_later_connector_until_two_tasks_have_answered() {
     RestartRequest request = new RestartRequest(Reason.STALLED, 1, "t", Map.of());
-    CompletableFuture<String> restart = new CompletableFuture<>();
+    AtomicInteger restarts = new AtomicInteger();
+    StandingRestart restart =
+        new StandingRestart(
+            "outbox", Ticker.SYSTEM, restarts::incrementAndGet, tasks -> Optional.empty());
     FailingStore store = new FailingStore();
 
     try (StoreRestarts channel = new StoreRestarts(Map.of("name", "outbox"), store)) {
-      channel.listen((key, value) -> restart.complete(value));
       channel.send(request);
+      Wait.require("the request", TIMEOUT, () -> store.message != null);
+      channel.listen(restart);
+      Wait.require("the restart", TIMEOUT, () -> restarts.get() > 0);
+      Map<String, String> ofTasks = restart.settingsOfTasks(2);
+      assertThat(ofTasks).containsEntry(RestartRequest.KEY, request.standing().text());
+      assertThat(restart.isAnswered()).isFalse();
 
-      assertThat(restart).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(request.text());
+      channel.answer(ofTasks, 0);
+      channel.answer(ofTasks, 1);
+
+      Wait.require("the answers", TIMEOUT, restart::isAnswered);
+      assertThat(restarts).hasValue(1);
     }
   }
 
-  /** Its first write and its second read fail. */
+  /** Its first write and its first read fail. */
   private static final class FailingStore implements OutboxStore {
+    private final AtomicBoolean hasWritten = new AtomicBoolean();
+    private final AtomicBoolean hasRead = new AtomicBoolean();
     private volatile String message;
-    private int writes;
-    private int reads;
 
     @Override
     public void post(String text) throws StoreException {
-      if (++writes == 1) {
+      if (!hasWritten.getAndSet(true)) {
         throw new StoreException(StoreException.Kind.TRANSIENT, "The database is down", null);
       }
       message = text;
@@ -44,11 +61,10 @@ class StoreRestartsTest {
 
     @Override
     public Optional<String> lastPost() {
-      return switch (++reads) {
-        case 1 -> Optional.empty();
-        case 2 -> throw new OutOfMemoryError();
-        default -> Optional.ofNullable(message);
-      };
+      if (!hasRead.getAndSet(true)) {
+        throw new OutOfMemoryError();
+      }
+      return Optional.ofNullable(message);
     }
 
     @Override

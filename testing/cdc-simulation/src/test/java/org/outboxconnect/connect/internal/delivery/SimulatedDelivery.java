@@ -15,8 +15,6 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts;
 /** Stands in for {@link WorkerSetup}: the same {@link Delivery}, in a simulation's surroundings. */
 public final class SimulatedDelivery implements Surroundings.Timers, ChainProbe {
 
-  public static final String REQUEST_KEY = RestartRequest.KEY;
-
   /** What the simulation supplies. */
   public interface Worker {
     /** Of the producer or the task; NaN if there is none. */

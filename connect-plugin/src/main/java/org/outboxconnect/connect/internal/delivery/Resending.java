@@ -1,0 +1,65 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import org.outboxconnect.relay.internal.engine.Ticker;
+
+/**
+ * Decides when a task sends a message to its connector again. A task cannot tell a connector that
+ * is moving or paused from a deleted one, so it gives up in the end.
+ */
+final class Resending {
+
+  private static final long MIN_PAUSE_MILLIS = 2_000;
+  private static final long MAX_PAUSE_MILLIS = 60_000;
+
+  /** The pause stays short for the five minutes that Connect waits for a lost worker by default. */
+  private static final int AGE_PER_PAUSE = 100;
+
+  private final Ticker ticker;
+  private final Duration limit;
+  private final long sinceNanos;
+
+  private Resending(Ticker ticker, Duration limit) {
+    this.ticker = ticker;
+    this.limit = limit;
+    this.sinceNanos = ticker.nanos();
+  }
+
+  static Resending ofRequest(Ticker ticker) {
+    return new Resending(ticker, Duration.ofDays(1));
+  }
+
+  /** A lost answer costs at most another restart. */
+  static Resending ofAnswer(Ticker ticker) {
+    return new Resending(ticker, Duration.ofMinutes(1));
+  }
+
+  /** From the beginning of one attempt to that of the next. */
+  long pauseMillis() {
+    return Math.max(MIN_PAUSE_MILLIS, Math.min(age().toMillis() / AGE_PER_PAUSE, MAX_PAUSE_MILLIS));
+  }
+
+  boolean isOver() {
+    return age().compareTo(limit) >= 0;
+  }
+
+  private Duration age() {
+    return Duration.ofNanos(ticker.nanos() - sinceNanos);
+  }
+
+  /** Makes attempts on the calling thread, until one returns true or the time is over. */
+  void until(BooleanSupplier attempt) {
+    try {
+      while (true) {
+        Duration next = age().plusMillis(pauseMillis());
+        if (attempt.getAsBoolean() || isOver()) {
+          return;
+        }
+        ticker.sleep(next.minus(age()).toMillis());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Tells a connector that Connect has started some of the tasks that it has restarted. Earlier
+ * releases ignore it.
+ *
+ * @param requestMillis the time of the request in the tasks' settings, or 0 without one
+ * @param restartId as in the tasks' settings, or 0 if a connector of 0.7.0 has restarted them
+ * @param tasks one bit for each task's index
+ */
+record RestartAnswer(long requestMillis, long restartId, long tasks) {
+
+  private static final Pattern ID = Pattern.compile("\\d{1,18}");
+  private static final Pattern FORM =
+      Pattern.compile("started (\\d{1,18}) (\\d{1,18}) ([0-9a-f]{1,16})");
+
+  /** The answer of a task with these settings. Empty if nobody waits for one. */
+  static Optional<RestartAnswer> of(Map<String, String> settings, int task) {
+    RestartRequest request = RestartRequest.parse(settings.get(RestartRequest.KEY));
+    String id = String.valueOf(settings.get(StandingRestart.ID_KEY));
+    long restartId = ID.matcher(id).matches() ? Long.parseLong(id) : 0;
+    return restartId != 0 || request.stands()
+        ? Optional.of(new RestartAnswer(request.atMillis(), restartId, 1L << task))
+        : Optional.empty();
+  }
+
+  /** Empty for anything but the result of {@link #text}. */
+  static Optional<RestartAnswer> parse(String text) {
+    Matcher form = FORM.matcher(text);
+    return form.matches()
+        ? Optional.of(
+            new RestartAnswer(
+                Long.parseLong(form.group(1)),
+                Long.parseLong(form.group(2)),
+                Long.parseUnsignedLong(form.group(3), 16)))
+        : Optional.empty();
+  }
+
+  String text() {
+    return "started " + requestMillis + " " + restartId + " " + Long.toHexString(tasks);
+  }
+
+  boolean isFrom(int task) {
+    return (tasks & (1L << task)) != 0;
+  }
+
+  /** Whether the tasks were restarted for this request or a later one. */
+  boolean follows(RestartRequest request) {
+    return requestMillis >= request.atMillis();
+  }
+
+  /** Adds the tasks of another answer to the same restart. */
+  RestartAnswer with(RestartAnswer other) {
+    return other.requestMillis == requestMillis && other.restartId == restartId
+        ? new RestartAnswer(requestMillis, restartId, tasks | other.tasks)
+        : this;
+  }
+}

@@ -1,0 +1,213 @@
+package org.outboxconnect.connect.internal.delivery;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.relay.internal.engine.Ticker;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when a connector restarts its tasks, and repeats a restart until every task has answered.
+ * Connect never retries a task that it could not create, for example because an SMT failed in
+ * {@code configure}. This class has no I/O and no thread of its own. Thread-safe.
+ *
+ * <p>A task answers as soon as Connect starts it, so one that then fails has answered too. A task
+ * of 0.7.0 cannot answer, so a silent task is restarted only while the database shows it as absent.
+ * Connect stops a paused connector, which ends the repetition.
+ */
+public final class StandingRestart {
+
+  /** Connect restarts a task, also a failed one, when its configuration changes. */
+  static final String ID_KEY = "task.restart.id";
+
+  private static final Logger LOG = LoggerFactory.getLogger(StandingRestart.class);
+
+  /** A restart can take this long, because Connect waits five seconds for a stuck task. */
+  private static final long MIN_PAUSE_MILLIS = 10_000;
+
+  private static final long MAX_PAUSE_MILLIS = 60_000;
+
+  /** Between those limits, the pause is the restart's age divided by this. */
+  private static final int AGE_PER_PAUSE = 10;
+
+  /** Longer than the database keeps the session of a task whose worker has died. */
+  private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
+
+  private static final int REMEMBERED_REQUESTS = 256;
+
+  /** What the database shows of the connector's tasks. */
+  public interface Presence {
+    /** Whether any of these tasks holds no slot or bucket. Empty if the database does not say. */
+    Optional<Boolean> isAnyAbsent(Set<Integer> tasks);
+  }
+
+  /** A restart that some task has not answered. */
+  private final class Unanswered {
+    final long sinceMillis = now();
+    final long firstId = id;
+    final Set<Integer> answered = new HashSet<>();
+    long dueMillis = sinceMillis;
+    @Nullable Long presentSinceMillis;
+
+    void postpone(long atLeastMillis) {
+      long pause = Math.min((now() - sinceMillis) / AGE_PER_PAUSE, MAX_PAUSE_MILLIS);
+      pause = Math.max(Math.max(pause, MIN_PAUSE_MILLIS), atLeastMillis);
+      dueMillis = Math.max(dueMillis, now() + pause);
+    }
+
+    void expectAllTasks() {
+      answered.clear();
+      presentSinceMillis = null;
+      postpone(0);
+    }
+
+    Set<Integer> silent() {
+      Set<Integer> tasks = new TreeSet<>();
+      IntStream.range(0, taskCount).forEach(tasks::add);
+      tasks.removeAll(answered);
+      return tasks;
+    }
+  }
+
+  private final String connector;
+  private final Ticker ticker;
+  private final Runnable reconfigure;
+  private final Presence presence;
+  private final Deque<RestartRequest> taken = new ArrayDeque<>();
+  private volatile Map<String, String> settings = Map.of();
+  private volatile int taskCount = 1;
+  private @Nullable Unanswered unanswered;
+
+  /** The time of day of the last restart, which also identifies it. */
+  private long id;
+
+  /**
+   * Restarts nothing yet.
+   *
+   * @param reconfigure makes Connect ask for the tasks' settings
+   */
+  public StandingRestart(String connector, Ticker ticker, Runnable reconfigure, Presence presence) {
+    this.connector = connector;
+    this.ticker = ticker;
+    this.reconfigure = reconfigure;
+    this.presence = presence;
+  }
+
+  /** What to add to the settings of each of so many tasks. It never blocks Connect's thread. */
+  public Map<String, String> settingsOfTasks(int count) {
+    taskCount = count;
+    return settings;
+  }
+
+  /**
+   * Restarts the tasks, unless the request is a repetition.
+   *
+   * @return whether its sender can stop repeating it
+   */
+  synchronized boolean take(RestartRequest request) {
+    if (!taken.contains(request)) {
+      taken.addLast(request);
+      if (taken.size() > REMEMBERED_REQUESTS) {
+        taken.removeFirst();
+      }
+      LOG.info("Restarting the tasks of connector [{}] at a task's request", connector);
+      restart(request.stands());
+    }
+    return isAnswered() || !request.equals(taken.peekLast());
+  }
+
+  /**
+   * Restarts the tasks with the last request's history.
+   *
+   * @param stands whether to repeat that until they have answered
+   */
+  public synchronized void restart(boolean stands) {
+    advanceId();
+    unanswered = stands ? new Unanswered() : null;
+    reconfigureTasks();
+  }
+
+  private void advanceId() {
+    id = Math.max(id + 1, ticker.epochMillis());
+  }
+
+  private void reconfigureTasks() {
+    Map<String, String> changed = new HashMap<>();
+    changed.put(ID_KEY, Long.toString(id));
+    if (!taken.isEmpty()) {
+      changed.put(RestartRequest.KEY, taken.getLast().text());
+    }
+    settings = Map.copyOf(changed);
+    if (unanswered != null) {
+      unanswered.expectAllTasks();
+    }
+    reconfigure.run();
+  }
+
+  /** Notes that some tasks have started. */
+  synchronized void take(RestartAnswer answer) {
+    Unanswered restart = unanswered;
+    if (restart == null) {
+      return;
+    }
+    if (answer.restartId() == id) {
+      restart.silent().stream().filter(answer::isFrom).forEach(restart.answered::add);
+      if (restart.silent().isEmpty()) {
+        unanswered = null;
+      }
+    } else if (answer.restartId() >= restart.firstId && answer.restartId() < id) {
+      // A start takes longer than the pause, so each repetition would interrupt the next one.
+      restart.postpone(2 * (ticker.epochMillis() - answer.restartId()));
+    }
+  }
+
+  /** Whether no task has to answer any more. */
+  synchronized boolean isAnswered() {
+    return unanswered == null;
+  }
+
+  /** Gives the tasks time to repeat the answers that the connector could not receive. */
+  synchronized void listensAgain() {
+    if (unanswered != null) {
+      unanswered.postpone(0);
+    }
+  }
+
+  /** Repeats an unanswered restart after its pause. Call it only while answers can arrive. */
+  synchronized void repeatIfDue() {
+    Unanswered restart = unanswered;
+    if (restart == null || now() < restart.dueMillis) {
+      return;
+    }
+    Optional<Boolean> isAbsent = presence.isAnyAbsent(restart.silent());
+    restart.postpone(0);
+    if (isAbsent.isEmpty()) {
+      restart.presentSinceMillis = null;
+    } else if (isAbsent.get()) {
+      LOG.warn(
+          "Tasks {} of connector [{}] have not started since their restart {} seconds ago. Restarting the tasks again. [Hint: their status in Kafka Connect has the cause]",
+          restart.silent(),
+          connector,
+          TimeUnit.MILLISECONDS.toSeconds(now() - restart.sinceMillis));
+      advanceId();
+      reconfigureTasks();
+    } else if (restart.presentSinceMillis == null) {
+      restart.presentSinceMillis = now();
+    } else if (now() - restart.presentSinceMillis >= PRESENCE_AS_ANSWER_MILLIS) {
+      unanswered = null;
+    }
+  }
+
+  private long now() {
+    return TimeUnit.NANOSECONDS.toMillis(ticker.nanos());
+  }
+}
