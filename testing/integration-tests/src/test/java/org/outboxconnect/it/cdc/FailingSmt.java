@@ -22,6 +22,7 @@ import org.apache.kafka.connect.transforms.Transformation;
 /**
  * A user's SMT that fails for some words, and for every event while the file "outage" exists. With
  * the setting "topic", it fails only for that topic. The setting "habit" gives it a side effect.
+ * It cannot be configured while the file "login" exists.
  */
 public final class FailingSmt<R extends ConnectRecord<R>> implements Transformation<R> {
 
@@ -38,6 +39,9 @@ public final class FailingSmt<R extends ConnectRecord<R>> implements Transformat
   public void configure(Map<String, ?> settings) {
     outage = Path.of(String.valueOf(settings.get("outage")));
     topic = settings.get("topic");
+    if (settings.get("login") instanceof String login && Files.exists(Path.of(login))) {
+      throw new IllegalStateException("The SMT cannot log in");
+    }
     habit = String.valueOf(settings.get("habit"));
     isPoolOpen = true;
   }

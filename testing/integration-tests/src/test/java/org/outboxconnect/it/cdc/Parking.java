@@ -8,6 +8,7 @@ import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,8 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.storecontract.RecordComparison;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
 
 /** Events that cannot be sent, and what the relay holds. Each value starts with its number. */
 public final class Parking {
@@ -201,11 +204,29 @@ public final class Parking {
   }
 
   /**
-   * A task repeats a restart request that no connector has received, which would reach the next
-   * one.
+   * First ends the restart requests that no connector has answered, which would reach the next one.
+   * Their senders stay connected.
    */
   long taskStartsOfEarlierTests() throws Exception {
-    await("NOT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'outbox-restarts')");
+    String channel = "outbox_restart_" + Integer.toHexString(CdcPipeline.CONNECTOR.hashCode());
+    try (Connection listener = pipeline.superuser();
+        Statement statement = listener.createStatement()) {
+      statement.execute("LISTEN " + channel);
+      Wait.require(
+          "the end of earlier requests",
+          GENEROUS,
+          () -> {
+            for (PGNotification each : listener.unwrap(PGConnection.class).getNotifications()) {
+              String text = each.getParameter();
+              if (!text.startsWith("received ")) {
+                String what = text.startsWith("started ") ? text : text.split(" ", -1)[1];
+                statement.execute("NOTIFY %s, 'received %s'".formatted(channel, what));
+              }
+            }
+            return holds(
+                "NOT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'outbox-restarts')");
+          });
+    }
     return taskStarts();
   }
 
