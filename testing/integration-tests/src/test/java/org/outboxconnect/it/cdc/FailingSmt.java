@@ -21,8 +21,8 @@ import org.apache.kafka.connect.transforms.Transformation;
 
 /**
  * A user's SMT that fails for some words, and for every event while the file "outage" exists. With
- * the setting "topic", it fails only for that topic. The setting "habit" gives it a side effect.
- * It cannot be configured while the file "login" exists.
+ * the setting "topic", it fails only for that topic. The setting "habit" gives it a side effect. It
+ * cannot be configured while the file "login" exists.
  */
 public final class FailingSmt<R extends ConnectRecord<R>> implements Transformation<R> {
 
