@@ -6229,7 +6229,7 @@ BEGIN
               AND CASE WHEN event.lsn IS NULL THEN held.outbox_table = named.outbox ELSE held.lsn = event.lsn END LIMIT 1) AS old_place
     FROM ROWS FROM (jsonb_to_recordset(events) AS (
       id uuid, table_name text, lsn pg_lsn, micros bigint, hash bigint, topic text, state text, reason text,
-      names text[], types text[], texts text[])) WITH ORDINALITY AS event,
+      names text[], types text[], texts text[], unless_discarded boolean)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
     UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
@@ -6244,10 +6244,11 @@ BEGIN
          names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
   FROM given
   WHERE old_place IS NULL
-    -- An operator can have discarded the event since the relay looked.
+    -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
+    -- park the event again, so they do not set unless_discarded.
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
-      WHERE (discard.slot_name, discard.lsn, discard.event_id) = (slot, given.lsn, given.id));
+      WHERE given.unless_discarded AND (discard.slot_name, discard.lsn, discard.event_id) = (slot, given.lsn, given.id));
   RETURN place_before;
 END
 $function$;

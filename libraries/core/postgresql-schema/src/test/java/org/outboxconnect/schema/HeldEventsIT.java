@@ -120,6 +120,18 @@ class HeldEventsIT {
     assertThat(database.texts(HELD)).containsExactly("3|queued");
   }
 
+  @Test
+  void should_let_an_earlier_relay_park_a_discarded_event_again() throws Exception {
+    start(TestDatabase.withOutboxAndSlot(18));
+    hold("outbox", 1, "parked");
+    database.run("SELECT outbox_discard('{%s}')".formatted(id(1)));
+    assertThat(database.texts(HELD)).isEmpty();
+
+    hold("outbox", 1, "parked");
+
+    assertThat(database.texts(HELD)).singleElement().asString().endsWith("|parked");
+  }
+
   private void requireReleaseAndDiscard() throws SQLException {
     database.run(append(1), append(2));
     hold("outbox", 1, "parked");
