@@ -94,6 +94,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /**
    * The settings by which a broker validates appended records.
    *
+   * @param maxBytes the largest batch, which must also fit into one log segment
    * @param maxAgeMillis how far a timestamp may lie behind the broker's clock
    * @param maxLeadMillis how far it may lie ahead
    */
@@ -105,7 +106,9 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
       // Kafka 4.0 has only the two specific limits. Before, one that is not set defers to this.
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
-          number(config, "max.message.bytes", Long.MAX_VALUE),
+          Math.min(
+              number(config, "max.message.bytes", Long.MAX_VALUE),
+              number(config, "segment.bytes", Long.MAX_VALUE)),
           text(config, "cleanup.policy").contains("compact"),
           checksTime ? number(config, "message.timestamp.before.max.ms", either) : Long.MAX_VALUE,
           checksTime ? number(config, "message.timestamp.after.max.ms", either) : Long.MAX_VALUE);

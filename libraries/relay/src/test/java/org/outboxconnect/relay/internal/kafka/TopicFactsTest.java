@@ -10,6 +10,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
@@ -47,5 +48,16 @@ class TopicFactsTest {
     assertThat(facts.partitions().fewestInSync()).isEqualTo(fewestInSync);
     assertThat(facts.partitions().unavailable())
         .isEqualTo(access == Access.UNAVAILABLE ? Set.of(1) : Set.of());
+  }
+
+  @Test
+  void should_limit_a_record_to_the_size_of_a_segment() {
+    Config config =
+        new Config(
+            List.of(
+                new ConfigEntry("max.message.bytes", "8000000"),
+                new ConfigEntry("segment.bytes", "2000000")));
+
+    assertThat(TopicFacts.Settings.of(config).maxBytes()).isEqualTo(2_000_000);
   }
 }
