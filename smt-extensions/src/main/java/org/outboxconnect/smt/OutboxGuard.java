@@ -108,7 +108,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
       `outbox.payload.length`, and `outbox.<column>.sha256` of its UTF-8 text. The existing \
       headers count as one column named `given`, which consists of all their names and values in \
       order. `OutboxCdcSource` first stores such an event whole in PostgreSQL, where `outboxctl \
-      quarantine retry` finds it.
+      quarantine retry` finds it. `PostgresConnector` cannot do that, so an omitted column is lost \
+      unless the event's row still exists.
 
       A quarantined message has no key. Its value is the content, as text or in Base64 (indicated \
       by `outbox.payload.encoding`), and `outbox.prefix` has its prefix. A binary payload or \
