@@ -18,7 +18,9 @@ final class Deliveries {
   /** What has failed since a topic's last delivery. */
   private record Skips(Set<String> inARow, Diagnosis last) {}
 
-  private final Set<String> topics = ConcurrentHashMap.newKeySet();
+  /** The highest partition of each topic that has acknowledged an event. */
+  private final Map<String, Integer> highestPartitions = new ConcurrentHashMap<>();
+
   private final Map<String, Skips> skipped = new ConcurrentHashMap<>();
   private volatile Passed passed = Passed.NOTHING;
   private volatile boolean hasEventSinceSkip;
@@ -31,13 +33,14 @@ final class Deliveries {
   }
 
   /** This runs for every event, so it writes only what changes. */
-  void eventAcknowledged(String finalTopic) {
+  void eventAcknowledged(String finalTopic, int partition) {
     if (!hasEventSinceSkip) {
       passed = Passed.EVENT;
       hasEventSinceSkip = true;
     }
-    if (!topics.contains(finalTopic) && topics.size() < MAX_TOPICS) {
-      topics.add(finalTopic);
+    Integer highest = highestPartitions.get(finalTopic);
+    if (highest == null ? highestPartitions.size() < MAX_TOPICS : partition > highest) {
+      highestPartitions.put(finalTopic, partition);
     }
   }
 
@@ -46,7 +49,12 @@ final class Deliveries {
   }
 
   boolean hasDeliveredTo(String topic) {
-    return topics.contains(topic);
+    return highestPartitions.containsKey(topic);
+  }
+
+  /** The number of partitions that the acknowledgments prove the topic to have had. */
+  int provenPartitions(String topic) {
+    return highestPartitions.getOrDefault(topic, -1) + 1;
   }
 
   boolean hasSkipped() {

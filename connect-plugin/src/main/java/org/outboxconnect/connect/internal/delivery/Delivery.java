@@ -250,7 +250,7 @@ public final class Delivery {
       deliveries.heartbeatAcknowledged();
       return;
     }
-    deliveries.eventAcknowledged(metadata.topic());
+    deliveries.eventAcknowledged(metadata.topic(), metadata.partition());
     probed.remove(record);
     if (deliveries.hasSkipped()) {
       deliveries.forgetSkipped(inspector.topic(record));

@@ -197,6 +197,7 @@ final class StallMeter {
         access.access(),
         facts.partitions().fewestInSync(),
         topics.hasExisted(topic),
+        topics.hasLostPartitions(topic, facts),
         settings == null || settings.maxBytes() < worker.producerLimits().batchBytes());
   }
 

@@ -46,8 +46,13 @@ public final class TopicWatch implements ExistingTopics.Source {
    * Kafka's last answer.
    *
    * @param access what the task concludes from that answer, the previous one and the history
+   * @param mostPartitions the highest number of partitions in any answer; 0 if it never existed
    */
-  private record Known(TopicFacts facts, TopicAccess access, long askedNanos, boolean hasExisted) {}
+  private record Known(TopicFacts facts, TopicAccess access, long askedNanos, int mostPartitions) {
+    boolean hasExisted() {
+      return mostPartitions > 0;
+    }
+  }
 
   /** Asks Kafka with the producer's login. */
   interface Describer {
@@ -205,7 +210,20 @@ public final class TopicWatch implements ExistingTopics.Source {
 
   boolean hasExisted(String topic) {
     Known last = known.get(topic);
-    return (last != null && last.hasExisted) || deliveries.hasDeliveredTo(topic);
+    return (last != null && last.hasExisted()) || deliveries.hasDeliveredTo(topic);
+  }
+
+  /** Whether the topic has fewer partitions than before, which means that it was recreated. */
+  boolean hasLostPartitions(String topic, TopicFacts facts) {
+    int before =
+        Math.max(
+            known.getOrDefault(topic, unknown()).mostPartitions,
+            deliveries.provenPartitions(topic));
+    return exists(facts) && facts.partitions().count() < before;
+  }
+
+  private static boolean exists(TopicFacts facts) {
+    return facts.access() == Access.EXISTS || facts.access() == Access.UNAVAILABLE;
   }
 
   private Known known(String topic) {
@@ -218,7 +236,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   private Known unknown() {
-    return new Known(TopicFacts.UNKNOWN, TopicAccess.UNKNOWN, expiredNanos, false);
+    return new Known(TopicFacts.UNKNOWN, TopicAccess.UNKNOWN, expiredNanos, 0);
   }
 
   /** Kafka's current answer, or its last one. */
@@ -259,7 +277,7 @@ public final class TopicWatch implements ExistingTopics.Source {
     if (last == null || askedNanos - last.askedNanos < 0) {
       return;
     }
-    boolean exists = facts.access() == Access.EXISTS || facts.access() == Access.UNAVAILABLE;
+    boolean exists = exists(facts);
     TopicAccess before = access(topic);
     known.put(
         topic,
@@ -267,14 +285,15 @@ public final class TopicWatch implements ExistingTopics.Source {
             facts,
             conclude(topic, confirmed(facts, last.facts)),
             askedNanos,
-            exists || last.hasExisted));
+            Math.max(exists ? facts.partitions().count() : 0, last.mostPartitions)));
     if (exists) {
       notCreated.remove(topic);
     }
     if (access(topic).isBetterThan(before)) {
       returns.incrementAndGet();
     }
-    if (last.hasExisted && (!exists || !Objects.equals(facts.settings(), last.facts.settings()))) {
+    if (last.hasExisted()
+        && (!exists || !Objects.equals(facts.settings(), last.facts.settings()))) {
       onChange.accept(topic);
     }
   }
@@ -284,9 +303,7 @@ public final class TopicWatch implements ExistingTopics.Source {
    * answer can come from the middle of an election.
    */
   private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
-    boolean hasExisted =
-        previous.access() == Access.EXISTS || previous.access() == Access.UNAVAILABLE;
-    if (facts.access() != Access.UNAVAILABLE || !hasExisted) {
+    if (facts.access() != Access.UNAVAILABLE || !exists(previous)) {
       return facts;
     }
     Partitions partitions = facts.partitions();

@@ -120,6 +120,23 @@ public final class TopicFaults {
     }
   }
 
+  /** The producer's metadata still has the old partitions when the next events arrive. */
+  void requireRecoveryFromTopicWithFewerPartitions(ConnectorFile cdc) throws Exception {
+    pipeline.rest().create(cdc);
+    pipeline.rest().create(polling());
+    SUFFIXES.forEach(suffix -> pipeline.stack().broker().createTopic("Shrunk" + suffix, 6));
+    deleteAfterFirstEvent("Shrunk");
+    createLimitedTopics("Shrunk");
+    append("Shrunk", "a", 2, 3, 10);
+
+    for (String suffix : SUFFIXES) {
+      try (TopicReader reader = pipeline.reader("Shrunk" + suffix)) {
+        assertThat(numbers(reader, 3)).endsWith(2, 3);
+      }
+      assertThat(log()).contains("[Shrunk" + suffix + "] was recreated with fewer partitions");
+    }
+  }
+
   /**
    * If nothing creates the topic, CDC with the policy {@code fail} fails with its name, and a
    * restart loses nothing. Polling holds the topic, and resumes by itself.

@@ -35,6 +35,12 @@ class TopicFaultsIT {
       new TopicFaults(pipeline()).requireRecoveryFromDeletedTopic(pipeline().packagedConnector());
       pipeline().awaitStatus("publish_errors >= 2 AND last_publish_error ~ 'not acknowledged'");
     }
+
+    @Test
+    void should_recover_when_a_topic_is_recreated_with_fewer_partitions() throws Exception {
+      new TopicFaults(pipeline())
+          .requireRecoveryFromTopicWithFewerPartitions(pipeline().packagedConnector());
+    }
   }
 
   @Nested

@@ -48,6 +48,7 @@ public sealed interface Observation {
    *
    * @param fewestInSync as in {@code TopicFacts.Partitions}
    * @param hasExisted whether this task has seen the topic exist
+   * @param hasLostPartitions whether this task has seen it with more partitions
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
    */
   record TopicInFlight(
@@ -55,6 +56,7 @@ public sealed interface Observation {
       Access access,
       int fewestInSync,
       boolean hasExisted,
+      boolean hasLostPartitions,
       boolean mayRefuseBatch) {}
 
   /**

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -19,8 +20,9 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * The part of the {@link Policy} for a record that stays in the producer. That retries forever, and
  * only a restart takes a record away from it. The task restarts only if its successor can do
- * better: hold the partition, create the topic again, or send smaller batches. Otherwise the record
- * waits in the producer, and the events of the other partitions pass it.
+ * better: hold the partition, create the topic again, choose a partition that exists, or send
+ * smaller batches. Otherwise the record waits in the producer, and the events of the other
+ * partitions pass it.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
@@ -49,6 +51,7 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     String awaited = stall.awaitedTopic();
     List<String> unavailable =
         holdableTopics(topic -> topic.records().isAnyForUnavailablePartition());
+    Optional<String> shrunk = shrunkTopic();
     if (stall.seconds() >= SPLIT_SECONDS
         && stall.producer().splits() >= MANY_SPLITS
         && !mayRefuseBatch().isEmpty()) {
@@ -59,6 +62,12 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
       return holdPartitions(unavailable);
     } else if (awaited != null && canHold(awaited)) {
       return whileMissing(awaited);
+    } else if (shrunk.isPresent()) {
+      return Verdict.restartNow(
+          Action.RETRY,
+          history,
+          "Topic [%s] was recreated with fewer partitions. The task restarts, because its producer would keep waiting for a partition that no longer exists."
+              .formatted(shrunk.get()));
     } else if (isAboutToExpire()) {
       return Verdict.restartNow(
           Action.RETRY,
@@ -69,6 +78,14 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
       return Verdict.CONTINUE;
     }
     return withoutReportedCause();
+  }
+
+  /** A topic whose waiting records may be bound for a partition that no longer exists. */
+  private Optional<String> shrunkTopic() {
+    return stall.topics().keySet().stream()
+        .filter(topic -> inFlight(topic).hasLostPartitions())
+        .filter(topic -> inFlight(topic).records().seconds() >= CONFIRMED_SECONDS)
+        .findFirst();
   }
 
   /** An SMT can have chosen a topic that no record in flight is known by. */
