@@ -16,7 +16,7 @@ final class AgentSend {
 
   private AgentSend() {}
 
-  /** Passes the record on unchanged if the agent would add no headers. */
+  /** Sends the record in a span, or unchanged if the agent would add no headers. */
   static <K, V, T> T run(ProducerRecord<K, V> record, Function<ProducerRecord<K, V>, T> send) {
     JavaAgent agent = JavaAgent.running().filter(JavaAgent::propagatesThroughKafka).orElse(null);
     if (agent == null) {
@@ -29,7 +29,10 @@ final class AgentSend {
     }
   }
 
-  /** A copy, because the headers of a record that was sent before are read-only. */
+  /**
+   * Returns a copy of the record with these headers set. It copies because the headers of a record
+   * that was sent before are read-only.
+   */
   private static <K, V> ProducerRecord<K, V> withHeaders(
       ProducerRecord<K, V> given, Map<String, String> headers) {
     ProducerRecord<K, V> record =

@@ -3,13 +3,13 @@ package org.outboxconnect.client;
 import java.util.List;
 
 /**
- * A call of this module, in the words of its error messages.
+ * Describes a call of this module for its error messages.
  *
  * @param what it does, as in "append 3 events"
  * @param uses the function or table, quoted as in SQL
- * @param migrations folder of the migrations that make it
+ * @param migrations the folder of the migrations that create that function or table
  * @param grant what a role needs to use it
- * @param ids of its events, in order
+ * @param ids the IDs of its events, in order
  * @param alternative a second remedy if what it uses is missing; empty if there is none
  */
 record Call(

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.contract.internal.Queries;
 
-/** What a call needs of the caller's connection and of its transaction. */
+/** Checks that the caller's connection and transaction are usable for a call. */
 final class CallerTransaction {
 
   static final String READ_ONLY_HINT =
@@ -18,7 +18,8 @@ final class CallerTransaction {
   private CallerTransaction() {}
 
   /**
-   * Refuses a connection that can't do it. Asks the driver only: nothing is sent.
+   * Refuses a connection that cannot write in a transaction. It asks only the driver, so nothing is
+   * sent.
    *
    * @param what the call, as in "append 3 events"
    */
@@ -36,7 +37,8 @@ final class CallerTransaction {
   }
 
   /**
-   * Refuses a transaction that can only be rolled back; asks the server if the driver is silent.
+   * Refuses a transaction that can only be rolled back. It asks the server if the driver does not
+   * report the transaction's state.
    */
   static void requireCommittable(Connection connection) throws SQLException {
     requireTransaction(connection, COMMIT.what());

@@ -11,20 +11,20 @@ import java.sql.SQLException;
  */
 public interface CurrentTransaction {
   /**
-   * Identifies it among the transactions that are open. Records without a key keep their order
-   * while this stays the same.
+   * Returns an ID that distinguishes this transaction from the other open ones. Records without a
+   * key keep their order while this stays the same.
    */
   String id() throws SQLException;
 
   /** Writes the event, for example with {@link OutboxWriter#append}. */
   void append(OutboxEvent event) throws SQLException;
 
-  /** Makes its commit fail, because a record is missing from it. */
+  /** Makes the transaction's commit fail, because a record is missing from it. */
   void preventCommit() throws SQLException;
 
   /**
-   * For JDBC. After a failure it closes the connection, because the statements that follow a
-   * rollback would commit as a new transaction.
+   * Returns the implementation for JDBC. After a failure it closes the connection, because the
+   * statements that follow a rollback would commit as a new transaction.
    */
   static CurrentTransaction jdbc(OutboxWriter writer, ConnectionSource connections) {
     return new JdbcTransaction(
@@ -34,7 +34,10 @@ public interface CurrentTransaction {
   /** Finds the connection of the calling thread's transaction. */
   @FunctionalInterface
   interface ConnectionSource {
-    /** Returns it with auto-commit off. The producer never commits or returns it. */
+    /**
+     * Returns the connection, with auto-commit off. The producer never commits it or returns it to
+     * its pool.
+     */
     Connection get() throws SQLException;
   }
 }

@@ -11,9 +11,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 
-/**
- * Checked events in the form in which the functions of the schema take them: one array a column.
- */
+/** Holds validated events as the schema's write functions take them: one array per column. */
 final class EventColumns {
 
   // A message to PostgreSQL can't exceed 1 GiB, and the driver copies it more than once.
@@ -42,7 +40,7 @@ final class EventColumns {
   /**
    * Checks all events, and only then uploads the large payloads.
    *
-   * @param trace of the call, for those events that have none
+   * @param trace the call's trace context, for the events that have none
    */
   static EventColumns of(
       List<OutboxEvent> events, EventRules rules, PayloadRules payloads, TraceContext trace) {
@@ -71,7 +69,10 @@ final class EventColumns {
     return columns;
   }
 
-  /** Not all functions of the schema would notice. */
+  /**
+   * Refuses a list in which two events have the same ID, because not every write function of the
+   * schema detects that.
+   */
   private void requireDistinctIds(List<OutboxEvent> events) {
     if (ids.length == 1) {
       return;
@@ -109,7 +110,10 @@ final class EventColumns {
     }
   }
 
-  /** The column {@code payload} of an event with this value. */
+  /**
+   * Returns the text of column {@code payload} for this value: the value itself, or an envelope
+   * around it if the event has an explicit topic.
+   */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()
         ? value
@@ -127,7 +131,7 @@ final class EventColumns {
     return firstBinary;
   }
 
-  /** In the order of the events. */
+  /** The IDs, in the order of the events. */
   List<String> ids() {
     return List.of(ids);
   }

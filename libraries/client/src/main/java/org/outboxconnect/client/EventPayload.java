@@ -22,7 +22,7 @@ sealed interface EventPayload {
   /** Completes a payload when its event is built. */
   @FunctionalInterface
   interface Source {
-    /** May change the headers. */
+    /** Creates the payload for this topic, and may change the headers. */
     EventPayload create(String topic, Map<String, String> headers);
   }
 
@@ -47,7 +47,7 @@ sealed interface EventPayload {
       return this;
     }
 
-    /** For an error message. */
+    /** Names the serialized type for an error message; empty if the caller gave the text. */
     String origin() {
       return type == null
           ? ""

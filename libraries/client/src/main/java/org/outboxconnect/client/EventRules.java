@@ -13,13 +13,14 @@ import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.Topics;
 
 /**
- * Refuses what PostgreSQL could not store or Kafka not deliver; the table's CHECK constraints say
- * the same again, for other writers.
+ * Refuses events that PostgreSQL could not store or Kafka could not deliver. The table's CHECK
+ * constraints enforce the same rules for other writers.
  *
- * @param topics what an aggregate type has to fit into
- * @param explicit null if only the database or the relay checks explicit topics
- * @param isOneTable whether the relay is Debezium's own connector, which carries only JSON events
- *     that are routed by their aggregate type
+ * @param topics the topic pattern, in which an aggregate type must give a valid topic name
+ * @param explicit the allowed explicit topics; null if only the database or the relay checks
+ *     explicit topics
+ * @param isOneTable whether the relay is Debezium's {@code PostgresConnector}, which carries only
+ *     JSON events that are routed by their aggregate type
  */
 record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolean isOneTable) {
 
@@ -28,9 +29,10 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolea
   private static final int SHOWN = 80;
 
   /**
-   * Checks an event and makes the text of its headers.
+   * Checks an event and returns its headers as JSON.
    *
-   * @param trace goes into the headers as far as it is due and has room
+   * @param trace the trace context, which is added as far as it fits, unless the event has its own
+   *     or comes from {@link OutboxProducer}
    */
   HeadersJson check(OutboxEvent event, TraceContext trace) throws EventFault {
     if (isOneTable) {
@@ -124,7 +126,7 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolea
     return "header [%s]".formatted(Text.printable(headerName, SHOWN));
   }
 
-  /** Bytes that the headers may still grow by. */
+  /** Returns by how many bytes the headers may still grow, or throws if they exceed the limit. */
   private static int roomBesides(HeadersJson headers, OutboxEvent event) throws EventFault {
     int bytes =
         Text.utf8Length(event.aggregateId())

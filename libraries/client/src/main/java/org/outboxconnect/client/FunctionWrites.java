@@ -25,9 +25,10 @@ final class FunctionWrites implements PostgresWrites {
       "if the database should have only an outbox table, call oneTable() on the writer's builder instead, as in docs/guides/one-table.md";
 
   /**
-   * One text for any number of events, so that the driver prepares it once. The casts let
-   * PostgreSQL, not the driver, turn text into uuid and jsonb: Vert.x accepts strings only for a
-   * parameter whose type is text[]. The IDs are known here, so their number is enough of an answer.
+   * Calls the write function with one array per column. The text is the same for any number of
+   * events, so that the driver prepares it once. The casts let PostgreSQL, not the driver, turn
+   * text into uuid and jsonb: Vert.x accepts strings only for a parameter whose type is text[]. The
+   * writer already knows the IDs, so the statement returns only their number.
    */
   private static final String ARRAY_FORM =
       "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
@@ -35,7 +36,10 @@ final class FunctionWrites implements PostgresWrites {
   private static final String ROW_FORM =
       "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
 
-  /** A further column for the array form. A DBA may have granted only that form. */
+  /**
+   * An extra result column for the array form, which says whether the role may call the row form. A
+   * DBA may have granted only the array form.
+   */
   private static final String MAY_CALL_ROW_FORM =
       ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
 
@@ -46,12 +50,18 @@ final class FunctionWrites implements PostgresWrites {
     ARRAY_FORM
   }
 
-  /** The address omits the URL's parameters, which can contain a password that keeps changing. */
+  /**
+   * Identifies a database and a role. The address omits the URL's parameters, which can contain a
+   * password that keeps changing.
+   */
   private record Login(String address, String role) {}
 
   private final String function;
 
-  /** One writer can serve several roles and databases, whose privileges differ. */
+  /**
+   * The form that each login uses for single events. One writer can serve several roles and
+   * databases, whose privileges differ.
+   */
   private final Map<Login, SingleEvents> singleEvents;
 
   private final String arrayForm;
@@ -86,7 +96,10 @@ final class FunctionWrites implements PostgresWrites {
     return ServerRefusal.explain(failure, call, columns.firstBinary(), columns.topics());
   }
 
-  /** For JSON with an explicit topic, only the array form measures the text as it is given. */
+  /**
+   * Whether the row form can write these events. It takes a single event, but not JSON with an
+   * explicit topic, because only the array form measures that text as it is given.
+   */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1
         && (columns.topics().get(0) == null || columns.firstBinary() != OutboxException.NO_EVENT);
@@ -96,7 +109,10 @@ final class FunctionWrites implements PostgresWrites {
     return singleEvents.getOrDefault(login(connection), SingleEvents.UNDECIDED);
   }
 
-  /** The driver knows this without asking the server. A mock can have no metadata. */
+  /**
+   * Returns the connection's address and role, which the driver knows without asking the server.
+   * Both are empty for a mock that has no metadata.
+   */
   private static Login login(Connection connection) throws SQLException {
     DatabaseMetaData database = connection.getMetaData();
     if (database == null) {
@@ -119,7 +135,10 @@ final class FunctionWrites implements PostgresWrites {
     }
   }
 
-  /** The array form takes the ID first, and the row form last. */
+  /**
+   * Writes one event with the row form. That takes the ID last, whereas the array form takes it
+   * first.
+   */
   private void writeRow(Connection connection, List<String[]> arguments) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(rowForm)) {
       for (int position = 1; position < arguments.size(); position++) {

@@ -66,7 +66,7 @@ final class HandlerConnection implements InvocationHandler {
     }
   }
 
-  /** A handler may roll back to a savepoint. */
+  /** Whether this call would end the transaction. Rolling back to a savepoint does not. */
   private static boolean ends(String name, @Nullable Object @Nullable [] arguments) {
     return ENDS.contains(name)
         || (name.equals("rollback") && arguments == null)

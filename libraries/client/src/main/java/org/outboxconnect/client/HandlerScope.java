@@ -75,7 +75,8 @@ final class HandlerScope {
   }
 
   /**
-   * Releasing makes the server report an aborted or ended transaction, which the driver may miss.
+   * Releases the savepoint. That makes the server report an aborted or ended transaction, which the
+   * driver may miss.
    */
   private void release(ManagedSavepoint savepoint) throws SQLException {
     try {
@@ -84,7 +85,7 @@ final class HandlerScope {
       String state = e.getSQLState() == null ? "" : e.getSQLState();
       switch (state) {
         case "25P02" -> throw CallerTransaction.aborted(what, e);
-        // No transaction, or another one.
+        // No transaction is open, or the open one does not have this savepoint.
         case "25P01", "3B001" -> throw ended("committed or rolled back", e);
         default -> throw e;
       }
@@ -101,7 +102,10 @@ final class HandlerScope {
     }
   }
 
-  /** What the handler wrote after the end of the transaction could otherwise be committed. */
+  /**
+   * Rolls back on a database that does not abort transactions itself. Otherwise, what the handler
+   * wrote after the end of the transaction could be committed.
+   */
   private void rollBackUnlessAborted(Throwable failure) {
     try {
       if (!Backend.of(connection).abortsTransactions()) {

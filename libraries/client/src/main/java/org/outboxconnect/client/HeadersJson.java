@@ -5,8 +5,8 @@ import java.util.Map;
 /**
  * The text of the headers column: a flat JSON object of strings.
  *
- * @param json without whitespace between its parts
- * @param members how many it has
+ * @param json the object's text, without whitespace between its parts
+ * @param members the number of its members
  */
 record HeadersJson(String json, int members) {
 
@@ -28,7 +28,7 @@ record HeadersJson(String json, int members) {
     return new HeadersJson(json.append('}').toString(), headers.size());
   }
 
-  /** The same with one more member, which is JSON text already. */
+  /** Returns a copy with one more member, which must already be JSON text. */
   HeadersJson with(String member) {
     String head = json.substring(0, json.length() - 1);
     return new HeadersJson(head + (members == 0 ? "" : ",") + member + "}", members + 1);
@@ -45,7 +45,7 @@ record HeadersJson(String json, int members) {
     appendString(json, value);
   }
 
-  /** Escapes what PostgreSQL escapes, and as it does, so that the lengths agree. */
+  /** Appends a JSON string, escaped exactly as PostgreSQL does it, so that the lengths agree. */
   static void appendString(StringBuilder json, String text) {
     json.append('"');
     for (int i = 0; i < text.length(); i++) {

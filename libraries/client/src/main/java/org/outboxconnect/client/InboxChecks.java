@@ -38,11 +38,12 @@ final class InboxChecks {
   }
 
   /**
-   * A statement that returns {@link #TABLE_IDENTITY} and whether it found the table sound. Only its
-   * second form looks, which saves the round trip of a separate check.
+   * A statement in two forms, which returns {@link #TABLE_IDENTITY} and whether it found the table
+   * free of defects. Only the {@code checking} form inspects the table, which saves the round trip
+   * of a separate check.
    */
   record Sql(String plain, String checking) {
-    /** The template has one {@code %s} for those two columns. */
+    /** Creates both forms from a template that has one {@code %s} for those two columns. */
     static Sql of(String template) {
       return new Sql(
           template.formatted(TABLE_IDENTITY + ", false"),
@@ -50,7 +51,7 @@ final class InboxChecks {
     }
   }
 
-  /** The form of the statement to run now. */
+  /** Returns the checking form if no table was checked in this interval, or else the plain one. */
   String choose(Sql sql) {
     long now = System.nanoTime();
     if (now - expiresAt >= 0) {
@@ -60,7 +61,9 @@ final class InboxChecks {
     return checkedTables.isEmpty() ? sql.checking : sql.plain;
   }
 
-  /** Checks the table, unless this row of a {@link Sql} or a recent one found it sound. */
+  /**
+   * Checks the table, unless this result row of a {@link Sql}, or a recent check, found no defect.
+   */
   void verify(Connection connection, ResultSet row, String what) throws SQLException {
     String table = row.getString(1);
     if (!checkedTables.contains(table)) {
@@ -71,7 +74,10 @@ final class InboxChecks {
     }
   }
 
-  /** A defect aborts the transaction, so that the insert cannot commit without its effect. */
+  /**
+   * Checks the table for defects. If it has one, this aborts the transaction and throws, so that
+   * the insert cannot commit without its effect.
+   */
   void check(Connection connection, String what) throws SQLException {
     Optional<InboxDefect> defect = Backend.of(connection).findDefect(schema);
     if (defect.isPresent()) {

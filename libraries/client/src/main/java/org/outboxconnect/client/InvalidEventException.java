@@ -15,7 +15,8 @@ public final class InvalidEventException extends OutboxException {
     super(message, cause);
   }
 
-  // The fault carries no content; it is no cause, as its trace would only repeat ours.
+  // The message quotes the fault, which contains no event content. The fault is not kept as the
+  // cause, because its stack trace would only repeat this one.
   InvalidEventException(OutboxEvent event, int index, int count, EventFault fault) {
     super(
         ("Cannot append event [index %d of %d, id %s]: %s. Nothing was sent, the transaction is"

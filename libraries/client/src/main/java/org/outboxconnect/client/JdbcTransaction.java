@@ -9,7 +9,7 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
     implements CurrentTransaction {
   private static final String PROCESS = UUID.randomUUID().toString();
 
-  /** JDBC does not identify transactions, so this identifies the driver's connection. */
+  /** Identifies the driver's connection, because JDBC does not identify transactions. */
   @Override
   public String id() throws SQLException {
     Connection connection = HandlerConnection.unguarded(connections.get());

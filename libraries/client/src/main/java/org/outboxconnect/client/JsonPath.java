@@ -3,7 +3,7 @@ package org.outboxconnect.client;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import java.util.regex.Pattern;
 
-/** Where in a JSON text something stands, as in {@code $.items[3].note}. */
+/** Formats the location of a value in a JSON text, as in {@code $.items[3].note}. */
 final class JsonPath {
 
   private static final int MAX_LENGTH = 200;

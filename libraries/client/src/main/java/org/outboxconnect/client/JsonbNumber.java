@@ -12,14 +12,15 @@ final class JsonbNumber {
   // Limits of numeric: digits before and after the decimal point.
   private static final int MAX_INTEGER_DIGITS = 131_072;
   private static final int MAX_FRACTION_DIGITS = 16_383;
-  // Beyond this, PostgreSQL refuses an exponent even for zero; newer versions take one more.
+  // PostgreSQL refuses a larger exponent, even for zero. Newer versions accept one that is larger
+  // by 1.
   private static final long MAX_EXPONENT = Integer.MAX_VALUE / 2 - 1;
 
   private JsonbNumber() {}
 
   /**
-   * Length of the number as jsonb writes it, or {@link #OVERFLOW}. One too many for a negative
-   * zero, which loses its sign.
+   * Returns the length of the number in jsonb text output, or {@link #OVERFLOW}. The result is too
+   * large by 1 for a negative zero, which loses its sign.
    *
    * @param json a number in JSON syntax
    */

@@ -27,7 +27,7 @@ final class JsonbScan {
     this.json = json;
   }
 
-  /** What {@link JsonbText#renderedBytes} says, or {@link #UNSURE}. */
+  /** Returns the same size as {@link JsonbText#renderedBytes}, or {@link #UNSURE}. */
   static long renderedBytes(String json) {
     JsonbScan scan = new JsonbScan(json);
     return scan.document() ? scan.bytes : UNSURE;
@@ -115,7 +115,9 @@ final class JsonbScan {
     return json.startsWith(word, at - word.length());
   }
 
-  /** A number without an exponent is kept as it is written. */
+  /**
+   * Reads a number. It accepts only one without an exponent, which jsonb keeps as it is written.
+   */
   private boolean number() {
     int start = at;
     if (charAt(at) == '-') {
@@ -147,7 +149,7 @@ final class JsonbScan {
     return index < json.length() ? json.charAt(index) : 0;
   }
 
-  /** What follows an opening quote. */
+  /** Reads the rest of a string, after its opening quote. */
   private boolean string() {
     int length = json.length();
     long counted = 2; // the quotes
@@ -180,7 +182,10 @@ final class JsonbScan {
     return false;
   }
 
-  /** Bytes of the character that follows a backslash; 0 if there is anything to explain. */
+  /**
+   * Reads the escape after a backslash, and returns its bytes in jsonb text output. Returns 0 if it
+   * is invalid or cannot be stored.
+   */
   private int escape() {
     return switch (charAt(at++)) {
       case '"', '\\', 'b', 'f', 'n', 'r', 't' -> 2;

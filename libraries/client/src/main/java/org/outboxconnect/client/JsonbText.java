@@ -14,18 +14,19 @@ import java.io.UncheckedIOException;
 import java.util.Optional;
 
 /**
- * Reads a JSON text once and tells whether jsonb can hold it and how long its text will be. One
- * instance reads one text.
+ * Reads a JSON text once and determines whether jsonb can hold it and how long its text will be.
+ * One instance reads one text.
  */
 final class JsonbText {
 
-  // What Jackson's readers take by default, so most consumers can read it; PostgreSQL takes more.
+  // The default limit of Jackson's readers, so that most consumers can read the payload. PostgreSQL
+  // accepts deeper nesting.
   private static final int MAX_DEPTH = 1000;
 
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-          // Member names may be data: a table of them that never shrinks would be a leak.
+          // Do not cache member names: they may be data, so the cache would grow and never shrink.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           // The text is in memory already; its size is limited by the writer, with a better error.
@@ -47,8 +48,8 @@ final class JsonbText {
   }
 
   /**
-   * Bytes of the text that PostgreSQL makes of this JSON, in UTF-8. Never too few; too many only
-   * for repeated members, of which jsonb keeps the last, and for negative zeros.
+   * Returns the UTF-8 size of this JSON's jsonb text output. The result is never too small. It is
+   * too large only for duplicate members, of which jsonb keeps the last, and for negative zeros.
    *
    * @throws EventFault if it isn't one JSON value, or one that jsonb can't hold
    */
@@ -57,7 +58,7 @@ final class JsonbText {
     return quick == JsonbScan.UNSURE ? read(json) : quick;
   }
 
-  /** The slow way, which can tell what is wrong. */
+  /** Measures the text with Jackson's parser, which is slower but can report what is wrong. */
   static long read(String json) throws EventFault {
     try (JsonParser parser = JSON.createParser(json)) {
       long bytes = new JsonbText(parser).readDocument();
@@ -157,8 +158,8 @@ final class JsonbText {
   }
 
   /**
-   * If only one half of a surrogate pair is escaped, Jackson sees a valid pair, but the raw half
-   * cannot be encoded as UTF-8.
+   * Refuses an unpaired surrogate in the raw text. If only one half of a surrogate pair is escaped,
+   * Jackson sees a valid pair, but the raw half cannot be encoded as UTF-8.
    */
   private static void refuseRawHalves(String json) throws EventFault {
     Optional<String> unstorable = Text.unstorable(json);
@@ -169,7 +170,8 @@ final class JsonbText {
     }
   }
 
-  // Jackson's own message may quote the text, so it's neither repeated nor kept as a cause.
+  // Translates a parser error. Jackson's own message may quote the text, so it is neither repeated
+  // nor kept as a cause.
   private EventFault notJson(JsonProcessingException e) {
     if (e instanceof StreamConstraintsException) {
       return new EventFault(
@@ -178,7 +180,7 @@ final class JsonbText {
     if (e instanceof JsonEOFException) {
       return incomplete(e.getLocation());
     }
-    // In member names, unlike in values, Jackson itself looks for whole pairs.
+    // Jackson itself rejects unpaired surrogates in member names, though not in values.
     if (e.getOriginalMessage().contains("surrogate")) {
       return unstorable("an unpaired surrogate", memberName());
     }

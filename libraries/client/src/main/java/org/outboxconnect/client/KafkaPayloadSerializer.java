@@ -55,7 +55,10 @@ public final class KafkaPayloadSerializer<T> implements BinarySerializer<T> {
     return value;
   }
 
-  /** Encoding would silently replace an unpaired surrogate. */
+  /**
+   * Encodes a header value as UTF-8. It refuses an unpaired surrogate, which encoding would
+   * silently replace.
+   */
   private static byte[] bytes(String name, String value, Object payload) {
     byte[] bytes = value.getBytes(UTF_8);
     if (!new String(bytes, UTF_8).equals(value)) {

@@ -15,7 +15,10 @@ import org.outboxconnect.contract.internal.Queries;
  */
 record ManagedSavepoint(Connection connection, String name, @Nullable Savepoint savepoint) {
 
-  /** On MySQL, a savepoint replaces an outer one of the same name. */
+  /**
+   * Makes each savepoint's name unique. On MySQL, a savepoint replaces an outer one of the same
+   * name.
+   */
   private static final AtomicLong NUMBER = new AtomicLong();
 
   static ManagedSavepoint set(Connection connection) throws SQLException {

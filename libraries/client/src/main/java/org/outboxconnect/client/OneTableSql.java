@@ -27,7 +27,10 @@ final class OneTableSql {
 
   private static final String ONE_ROW = "?::uuid, ?::text, ?::text, ?::text, ?::jsonb, ?::jsonb";
 
-  /** Vert.x accepts strings only for a parameter whose type is text[]. */
+  /**
+   * Expands six array parameters into rows. Each is first cast to text[], because Vert.x accepts
+   * strings only for a parameter of that type.
+   */
   private static final String MANY_ROWS =
       "pg_catalog.unnest(?::text[]::uuid[]), pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[]),"
           + " pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[])::jsonb, pg_catalog.unnest(?::text[])::jsonb";
@@ -74,7 +77,10 @@ final class OneTableSql {
 
   private OneTableSql() {}
 
-  /** The statements for one event, with a text for each parameter. They cost the server least. */
+  /**
+   * The statements for one event, with a string for each parameter. They are the cheapest for the
+   * server.
+   */
   static Statements forOneEvent(TableName table) {
     return new Statements(
         insert(table, ONE_ROW), "DELETE FROM %s WHERE id = ?::uuid".formatted(table.quoted()));

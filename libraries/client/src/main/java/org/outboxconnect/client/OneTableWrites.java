@@ -45,7 +45,10 @@ final class OneTableWrites implements PostgresWrites {
     this.lists = new Form(OneTableSql.forLists(table), true);
   }
 
-  /** The caller cannot be relied on to read row counts, so the server checks them. */
+  /**
+   * Returns statements in which the server checks the row counts, because the caller cannot be
+   * relied on to read them.
+   */
   @Override
   public List<Command> commands(EventColumns columns) {
     String[] ids = idsOf(columns);

@@ -8,11 +8,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** A separate class, because OpenTelemetry's API is optional and only this class needs it. */
+/**
+ * Supplies the trace headers of OpenTelemetry's current span. This is a separate class because
+ * OpenTelemetry's API is optional and only this class needs it.
+ */
 final class OpenTelemetrySource implements Supplier<Map<String, String>> {
 
-  // The two propagators are named, whatever the application has set up for its other traffic: these
-  // are the headers that the relay knows.
+  // Always use the W3C propagators, whatever the application has configured for its other traffic,
+  // because the relay knows only their headers.
   private final W3CTraceContextPropagator trace = W3CTraceContextPropagator.getInstance();
   private final W3CBaggagePropagator baggage = W3CBaggagePropagator.getInstance();
 

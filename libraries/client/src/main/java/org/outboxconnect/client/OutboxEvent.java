@@ -132,7 +132,10 @@ public final class OutboxEvent {
     return Optional.ofNullable(topic);
   }
 
-  /** Null unless {@link OutboxProducer} has created the event. */
+  /**
+   * The parts of the Kafka record that {@link OutboxProducer} converted into this event; null for
+   * any other event.
+   */
   Envelope.@Nullable Original original() {
     return original;
   }
@@ -198,14 +201,17 @@ public final class OutboxEvent {
     return new OutboxEvent(this, otherPayload, otherHeaders);
   }
 
-  /** Id and types, for logs; neither payload nor headers, nor the aggregate's id. */
+  /**
+   * Returns the ID and the types, for logs. It omits the payload, the headers and the aggregate's
+   * ID.
+   */
   @Override
   public String toString() {
     return "OutboxEvent[id=%s, aggregateType=%s, eventType=%s]"
         .formatted(id, aggregateType, eventType);
   }
 
-  /** Collects the parts of an event. For one thread; may build several events. */
+  /** Collects the parts of an event. A builder is not thread-safe, and may build several events. */
   public static final class Builder {
 
     private final Map<String, String> headers = new LinkedHashMap<>();

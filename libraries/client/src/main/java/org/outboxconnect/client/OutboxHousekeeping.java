@@ -26,19 +26,22 @@ public final class OutboxHousekeeping {
     this.retention = retention;
   }
 
-  /** For the table {@code outbox} on the search path, with a retention of seven days. */
+  /**
+   * Creates the housekeeping for the table {@code outbox} on the search path, with a retention of
+   * seven days.
+   */
   public static OutboxHousekeeping of(DataSource dataSource) {
     return new OutboxHousekeeping(
         requireNonNull(dataSource, "dataSource"), TableName.parse("outbox"), Duration.ofDays(7));
   }
 
-  /** The same for another outbox, named as in {@link OutboxWriter.Builder#table}. */
+  /** Returns a copy for another outbox, named as in {@link OutboxWriter.Builder#table}. */
   public OutboxHousekeeping table(String name) {
     return new OutboxHousekeeping(
         dataSource, TableName.parse(requireNonNull(name, "name")), retention);
   }
 
-  /** The same with another time for which published events are kept. */
+  /** Returns a copy that keeps published events for the given time. */
   public OutboxHousekeeping retention(Duration time) {
     if (time.isNegative()) {
       throw new IllegalArgumentException(

@@ -56,7 +56,10 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
     this(settings, null, null, transaction);
   }
 
-  /** The same with serializers that are already configured. Null takes one from the settings. */
+  /**
+   * Creates a producer with serializers that are already configured. A serializer that is null is
+   * taken from the settings.
+   */
   public OutboxProducer(
       Map<String, ?> settings,
       @Nullable Serializer<K> keys,
@@ -185,7 +188,7 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
         "OutboxProducer does not connect to Kafka. [Hint: ask an Admin client]");
   }
 
-  /** It has none. */
+  /** Returns an empty map, because this producer has no metrics. */
   @Override
   public Map<MetricName, ? extends Metric> metrics() {
     return Map.of();
@@ -213,7 +216,7 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
     throw noKafkaTransactions();
   }
 
-  /** Not supported. The interface has it in Kafka 3. */
+  /** Not supported. This overload exists because the interface has it in Kafka 3. */
   @SuppressWarnings("DoNotCallSuggester")
   public void sendOffsetsToTransaction(
       Map<TopicPartition, OffsetAndMetadata> offsets, String group) {

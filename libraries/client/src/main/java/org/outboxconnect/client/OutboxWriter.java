@@ -89,10 +89,10 @@ public final class OutboxWriter {
   }
 
   /**
-   * This writer without PostgreSQL's locks of some aggregates. Use it in an inner transaction whose
-   * caller holds those locks, for which it would wait forever.
+   * Returns a copy of this writer that does not take PostgreSQL's locks of some aggregates. Use it
+   * in an inner transaction whose caller holds those locks, for which it would wait forever.
    *
-   * @param isHeld gets the type and the ID of an aggregate
+   * @param isHeld whether the caller holds the lock of the aggregate with this type and ID
    */
   public OutboxWriter withoutLocks(BiPredicate<String, String> isHeld) {
     return new OutboxWriter(this, statements.withoutLocks(requireNonNull(isHeld, "isHeld")));
@@ -145,7 +145,8 @@ public final class OutboxWriter {
    */
   public void appendAll(Connection connection, List<OutboxEvent> events) throws SQLException {
     requireNonNull(connection, "connection");
-    // A copy: what was checked is what is sent, whatever another thread does to the list.
+    // Copy the list, so that the events that are sent are those that were checked, even if another
+    // thread changes the list.
     List<OutboxEvent> batch =
         Arrays.asList(requireNonNull(events, "events").toArray(new OutboxEvent[0]));
     String what = batch.size() == 1 ? "append 1 event" : "append %d events".formatted(batch.size());
@@ -229,14 +230,14 @@ public final class OutboxWriter {
       String payload,
       String headers) {
 
-    /** Without content. */
+    /** Returns only the event's ID, so that no content reaches a log. */
     @Override
     public String toString() {
       return "event [%s]".formatted(id);
     }
   }
 
-  /** Settings of a writer. For one thread. */
+  /** Collects the settings of a writer. Not thread-safe. */
   public static final class Builder {
 
     private OutboxMode mode = OutboxMode.TRANSIENT;

@@ -13,12 +13,15 @@ import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Utf8;
 
-/** Decides about a header {@code eventId} that a producer's record already has. Thread-safe. */
+/**
+ * Decides whether to keep a header {@code eventId} that a producer's record already has.
+ * Thread-safe.
+ */
 final class OwnEventIds {
 
   private static final int MAX_LOGGED = 1_000;
 
-  /** Null if the application has not chosen. */
+  /** Whether a record's own event ID is kept; null if the application has not chosen. */
   private final @Nullable Boolean keeps;
 
   private final Set<String> loggedTopics = ConcurrentHashMap.newKeySet();
@@ -28,7 +31,7 @@ final class OwnEventIds {
     this.keeps = (Boolean) ConfigDef.parseType(key, settings.get(key), ConfigDef.Type.BOOLEAN);
   }
 
-  /** Null if the record gets a new one. */
+  /** Returns the record's own event ID if it is kept, or null if the record gets a new one. */
   @Nullable String keptId(ProducerRecord<?, ?> record) {
     Header own = record.headers().lastHeader(HeaderNames.EVENT_ID);
     if (own == null || own.value() == null || own.value().length == 0) {

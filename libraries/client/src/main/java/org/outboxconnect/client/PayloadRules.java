@@ -17,12 +17,12 @@ record PayloadRules(
     boolean isJsonb,
     int maxStoredBytes) {
 
-  /** For a database that stores the text as it is. */
+  /** Returns these rules for a database that stores the payload's text unchanged. */
   PayloadRules forText(int storeLimit) {
     return new PayloadRules(maxBytes, topics, large, false, storeLimit);
   }
 
-  /** Returns whether the payload must go to the store. */
+  /** Checks the event's payload, and returns whether it must go to the payload store. */
   boolean check(OutboxEvent event) throws EventFault {
     if (event.payload() instanceof EventPayload.Json json) {
       try {

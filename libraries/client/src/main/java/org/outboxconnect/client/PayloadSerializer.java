@@ -4,7 +4,7 @@ package org.outboxconnect.client;
  * Turns an object into the JSON text of a payload. A Jackson mapper fits as it is: {@code
  * MAPPER::writeValueAsString}; so does Gson's {@code GSON::toJson}.
  *
- * <p>Must be safe for use by as many threads as make events with it.
+ * <p>Must be safe for use by all threads that create events with it.
  */
 @FunctionalInterface
 public interface PayloadSerializer {

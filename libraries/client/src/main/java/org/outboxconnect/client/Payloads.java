@@ -176,7 +176,7 @@ final class Payloads {
         cause);
   }
 
-  /** Loaded on first use. */
+  /** The default Jackson serializers that are available, loaded on first use. */
   private static final class Defaults {
     private static final List<String> FAILURES = new ArrayList<>();
     private static final List<PayloadSerializer> AVAILABLE =

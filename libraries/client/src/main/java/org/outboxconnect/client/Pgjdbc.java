@@ -9,8 +9,8 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * What PostgreSQL's driver tells beyond JDBC. It may be missing, or loaded by another class loader
- * than the one that this module sees; then nothing is known.
+ * Reads what PostgreSQL's driver knows beyond JDBC. If the driver is missing, or was loaded by a
+ * class loader that this module does not see, every answer is unknown or empty.
  */
 final class Pgjdbc {
 
@@ -31,7 +31,7 @@ final class Pgjdbc {
     try {
       return PRESENT ? Driver.statusOf(connection) : TransactionStatus.UNKNOWN;
     } catch (SQLException | RuntimeException | LinkageError e) {
-      // Old and home-made wrappers throw all kinds of things when they are asked what they wrap.
+      // Old and custom wrappers throw all kinds of exceptions when they are unwrapped.
       return TransactionStatus.UNKNOWN;
     }
   }
@@ -41,12 +41,12 @@ final class Pgjdbc {
     return statusOf(connection) != TransactionStatus.UNKNOWN;
   }
 
-  /** The fields of the server's error; empty if it isn't one of the server. */
+  /** The fields of the server's error; empty if the exception did not come from the server. */
   static Optional<ServerError> errorOf(SQLException e) {
     return PRESENT ? Driver.errorOf(e) : Optional.empty();
   }
 
-  /** A separate class, so that only it needs the driver's classes. */
+  /** Holds every use of the driver's classes, so that the outer class loads without them. */
   private static final class Driver {
 
     static boolean isThere() {

@@ -26,9 +26,9 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // The INSERT of no rows fails if the key is missing, which the inbox_record of V5 would not
-  // notice. That function tries a plain insert first, at the cost of one subtransaction per call
-  // and of dead rows for the IDs that sort before the first duplicate.
+  // Records a list of IDs. The INSERT of no rows fails if the key is missing, which the
+  // inbox_record of V5 would not notice. That function tries a plain insert first, at the cost of
+  // one subtransaction per call and of dead rows for the IDs that sort before the first duplicate.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """
@@ -67,10 +67,10 @@ final class PostgresInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * The row that made a message a duplicate may be visible but not yet flushed or replicated, and a
-   * commit waits for that only if its transaction wrote WAL. An insert that is rolled back writes
-   * WAL and needs no further privilege. {@code inbox_record} has the same effect by its failed
-   * insert.
+   * Makes the transaction write WAL, so that its commit waits for a flush. The row that made a
+   * message a duplicate may be visible but not yet flushed or replicated, and a commit waits for
+   * that only if its transaction wrote WAL. An insert that is rolled back writes WAL and needs no
+   * further privilege. {@code inbox_record} has the same effect by its failed insert.
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();

@@ -50,7 +50,8 @@ final class ProducedEvent {
   }
 
   /**
-   * Omits the identity of a record that is forwarded, or consumers would skip it as a duplicate.
+   * Returns the headers as a JSON array. It omits those that identify a forwarded record, because
+   * consumers would otherwise skip the new record as a duplicate.
    */
   private static String toJson(Headers headers, boolean keepsId) {
     Header formerId = keepsId ? null : headers.lastHeader(HeaderNames.EVENT_ID);

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error that the server has sent, by its fields. The detail holds values of the row: it is read
- * here for the event's id, and shown nowhere.
+ * The fields of an error that the server has sent. The detail contains values of the row, so it is
+ * read only to find the event's ID, and is never shown.
  */
 record ServerError(
     @Nullable String message,
@@ -27,7 +27,7 @@ record ServerError(
     return find(ROW);
   }
 
-  /** The id that exists already, if that is the trouble. */
+  /** The ID that already exists, if the error is about a duplicate ID. */
   Optional<String> existingId() {
     return find(KEY);
   }
@@ -37,7 +37,10 @@ record ServerError(
     return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
   }
 
-  /** The server translates its messages, but not the names of the routines that check policies. */
+  /**
+   * Whether row-level security caused the error. This tests the routine's name, because the server
+   * translates its messages, but not those names.
+   */
   boolean isFromPolicy() {
     return "ExecWithCheckOptions".equals(routine) || "check_enable_rls".equals(routine);
   }

@@ -50,7 +50,8 @@ final class ServerRefusal {
   }
 
   /**
-   * The same for a write.
+   * Returns the exception to throw for a failed write. Unlike the other overload, it also explains
+   * a refused binary payload, tombstone or explicit topic.
    *
    * @param firstBinary the index of the first binary event or tombstone, if there is one
    * @param topics the explicit topic of each event, or null
@@ -69,7 +70,8 @@ final class ServerRefusal {
         return refusal.unsupportedTopic(i, topic, isUnsupported);
       }
     }
-    // The schema's own texts, which are not translated. 0A000 has other causes too.
+    // Match the schema's own messages, which are not translated. The SQLSTATE is not enough,
+    // because 0A000 has other causes too.
     if (firstBinary != NO_EVENT && refusal.is("0A000", "does not accept binary payloads")) {
       return refusal.unsupportedPayload(
           firstBinary,
@@ -185,7 +187,10 @@ final class ServerRefusal {
         UUID.fromString(id.orElseThrow()));
   }
 
-  /** That is a check violation, too, but of no constraint. */
+  /**
+   * Whether the row fits no partition. The server reports that as a check violation that names no
+   * constraint.
+   */
   private boolean hasNoPartition() {
     return state.equals("23514")
         && server.isPresent()
@@ -234,8 +239,8 @@ final class ServerRefusal {
   }
 
   /**
-   * What the server said, without detail and context. An error of the driver stays as it is: a
-   * connection that broke says nothing about values.
+   * Returns the server's error without its detail and context. An error of the driver is returned
+   * unchanged, because a broken connection reveals no values.
    */
   SQLException bare() {
     boolean quotesValues = state.startsWith("22") || state.startsWith("23");

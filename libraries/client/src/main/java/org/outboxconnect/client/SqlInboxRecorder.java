@@ -25,7 +25,10 @@ final class SqlInboxRecorder implements InboxRecorder {
     this.schema = schema;
   }
 
-  /** Any failure rolls the transaction back, because some of the messages may be recorded. */
+  /**
+   * Records the messages. Any failure rolls the transaction back, because some of them may already
+   * be recorded.
+   */
   @Override
   public List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
       throws SQLException {
@@ -53,8 +56,9 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * One row at a time. When InnoDB undoes an insert, for a later duplicate in the statement or for
-   * a savepoint, it locks the gap until the handler commits, and other consumers would wait.
+   * Inserts a single row, and returns whether it was new. Rows are not batched: when InnoDB undoes
+   * an insert, for a later duplicate in the statement or for a savepoint, it locks the gap until
+   * the handler commits, and other consumers would wait.
    */
   private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
     return sql.insertIfAbsent(
@@ -72,7 +76,10 @@ final class SqlInboxRecorder implements InboxRecorder {
     sql.update("DELETE FROM " + inbox + " WHERE consumer = ? AND message_id = ?", name, id);
   }
 
-  /** Tries the key instead of reading the catalog, which differs on every database. */
+  /**
+   * Refuses a table whose key does not detect exactly the duplicates. It inserts test rows instead
+   * of reading the catalog, which differs on every database.
+   */
   private static void requireKey(Sql sql, Table inbox, String what) throws SQLException {
     UUID id = UUID.randomUUID();
     List<Map.Entry<String, UUID>> keys =

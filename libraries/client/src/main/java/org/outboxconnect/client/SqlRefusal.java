@@ -55,8 +55,8 @@ final class SqlRefusal {
   }
 
   /**
-   * Rolls back, and returns the exception to throw for one of {@link Sql}'s, with the same
-   * SQLSTATE.
+   * Rolls back, and returns the exception to throw in place of one from {@link Sql}. It has the
+   * same SQLSTATE.
    *
    * @throws OutboxException if there is a more specific one
    */

@@ -14,7 +14,7 @@ final class SqlWrites {
 
   private static final int MAX_ROWS = 250;
 
-  /** A statement ends with the event that reaches this size. */
+  /** The size at which an INSERT is sent. The event that reaches it is the statement's last. */
   private static final int MAX_CHARACTERS = 250_000;
 
   private final String name;
@@ -42,7 +42,7 @@ final class SqlWrites {
     return null;
   }
 
-  /** Any failure rolls the transaction back. */
+  /** Inserts the events. Any failure rolls the transaction back. */
   void execute(Sql sql, EventColumns columns, String what) throws SQLException {
     try {
       write(sql, columns, what);
@@ -60,7 +60,7 @@ final class SqlWrites {
     }
     Table table = parsed == null ? Table.outbox(name) : parsed;
     parsed = table;
-    // First, because a table without transactions would keep the row.
+    // Check before the insert, because a table without transactions would keep the row.
     checks.requireSound(sql, table, what, () -> {});
     List<String[]> arrays = columns.arrays();
     List<String> values = new ArrayList<>();

@@ -8,14 +8,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Name of an outbox table and of the functions beside it.
+ * The name of an outbox table, from which the names of its functions are derived.
  *
- * @param schema as it stands in the catalog; empty to use the search path
- * @param table as it stands in the catalog
+ * @param schema the schema's name as in the catalog; empty to use the search path
+ * @param table the table's name as in the catalog
  */
 record TableName(String schema, String table) {
 
-  // PostgreSQL cuts longer names silently, and outbox_write and outbox_append must stay apart.
+  // PostgreSQL silently truncates longer names, and outbox_write and outbox_append must remain
+  // distinct.
   private static final int MAX_IDENTIFIER_BYTES = 63;
   private static final int MAX_TABLE_BYTES = MAX_IDENTIFIER_BYTES - "_append".length();
   // A quoted part, in which "" is a quote, or a plain one; then a dot or the end.
@@ -68,13 +69,16 @@ record TableName(String schema, String table) {
     }
   }
 
-  /** Quoted name of the function that stands beside the table. */
+  /** Returns the quoted name of the table's function with this suffix. */
   String function(String suffix) {
     String function = quote(table + suffix);
     return schema.isEmpty() ? function : quote(schema) + "." + function;
   }
 
-  /** For a database other than PostgreSQL, whose names must need no quotes. */
+  /**
+   * Returns the name without quotes, for a database other than PostgreSQL. There, names must not
+   * need quoting.
+   */
   String unquoted() {
     return schema.isEmpty() ? table : schema + "." + table;
   }

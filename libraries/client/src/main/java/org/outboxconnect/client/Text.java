@@ -4,7 +4,7 @@ import java.util.Optional;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.Utf8;
 
-/** What PostgreSQL can't store in any text, and how text is shown in messages. */
+/** Finds characters that PostgreSQL cannot store, and makes text printable for messages. */
 final class Text {
 
   /** Invisible characters that Unicode classifies as letters, marks or a symbol. */
@@ -15,7 +15,7 @@ final class Text {
 
   private Text() {}
 
-  /** Names the first character that no text of PostgreSQL can hold. */
+  /** Names the first character that PostgreSQL cannot store in text, if there is one. */
   static Optional<String> unstorable(CharSequence text) {
     int i = 0;
     while (i < text.length()) {
@@ -65,7 +65,10 @@ final class Text {
         && (point == ' ' || Character.getType(point) != Character.SPACE_SEPARATOR);
   }
 
-  /** A pair is read as one code point, above the surrogates. */
+  /**
+   * Whether the code point is an unpaired surrogate. A valid pair is read as one code point above
+   * the surrogate range.
+   */
   private static boolean isLoneSurrogate(int point) {
     return point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
   }

@@ -17,8 +17,8 @@ import org.outboxconnect.contract.internal.Tracestate;
  * The trace context that one call adds to its events: a valid {@code traceparent}, and with it
  * {@code tracestate} and {@code baggage} if they are valid. Never mixed with what a caller has set.
  *
- * @param members of the headers object as JSON text, the most important one first; empty if there
- *     is no context
+ * @param members the members to add to the headers object, as JSON text, the most important one
+ *     first; empty if there is no context
  */
 record TraceContext(List<String> members) {
 
@@ -29,14 +29,14 @@ record TraceContext(List<String> members) {
   }
 
   /**
-   * Takes what is valid; nothing if there is no valid {@code traceparent}, to which the others
-   * belong.
+   * Creates a context from the valid values. It is empty without a valid {@code traceparent}, to
+   * which the others belong.
    *
-   * @param values by lower case name
+   * @param values the header values, by lowercase name
    */
   static TraceContext of(Map<String, String> values) {
     String traceparent = Traceparent.trim(values.getOrDefault(TRACEPARENT, ""));
-    // A future version can end in any characters.
+    // A traceparent of a future version can end in any characters, even unstorable ones.
     if (!Traceparent.isValid(traceparent) || Text.unstorable(traceparent).isPresent()) {
       return NONE;
     }
@@ -64,7 +64,7 @@ record TraceContext(List<String> members) {
    * for which there is no room are left out, the least important ones first: the context must not
    * make an event fail.
    *
-   * @param room bytes that the headers may still take, as PostgreSQL spells them
+   * @param room the bytes by which the headers may still grow, in jsonb text output
    */
   HeadersJson addTo(HeadersJson headers, Set<String> names, int room) {
     if (members.isEmpty() || names.stream().anyMatch(HeaderNames::isTracing)) {

@@ -11,8 +11,8 @@ import org.outboxconnect.contract.internal.tracing.Contexts;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
- * Where a writer's trace context comes from. Whatever goes wrong here, events are written: without
- * a context, and with one warning in the life of the writer.
+ * Supplies a writer's trace context. If that fails, events are still written, without a context,
+ * and the writer logs one warning in its lifetime.
  */
 final class TraceSource {
 
@@ -25,7 +25,7 @@ final class TraceSource {
     this.supplier = supplier;
   }
 
-  /** None at all. */
+  /** Returns a source that never supplies a context. */
   static TraceSource off() {
     return new TraceSource(Map::of);
   }
@@ -75,7 +75,7 @@ final class TraceSource {
     Map<String, String> named = new HashMap<>();
     given.forEach(
         (name, value) -> {
-          if (name != null && value != null) { // it is a foreign map: take what is good
+          if (name != null && value != null) { // the application's map can contain nulls
             String outgoing = HeaderNames.outgoing(name);
             if (outgoing.equals(name) || !named.containsKey(outgoing)) { // as the relay chooses
               named.put(outgoing, value);
@@ -85,7 +85,7 @@ final class TraceSource {
     return named;
   }
 
-  /** Logs no values, because they may contain personal data. */
+  /** Logs the first problem only. It omits the values, because they may contain personal data. */
   private void warn(String problem) {
     if (warned.compareAndSet(false, true)) {
       LOG.log(

@@ -2,12 +2,12 @@ package org.outboxconnect.client;
 
 /** What is known of a connection's transaction without asking the server. */
 enum TransactionStatus {
-  /** A statement has failed; the server takes nothing but the end of the transaction. */
+  /** A statement has failed; the server accepts nothing but the end of the transaction. */
   ABORTED,
 
-  /** Open, or not begun. */
+  /** The transaction is open, or has not begun. */
   USABLE,
 
-  /** The driver doesn't say. */
+  /** The driver does not report the state. */
   UNKNOWN
 }

@@ -9,7 +9,10 @@ public final class UnreadablePayloadException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /** The problem is logged and stored with the dead letter, so it must not quote the payload. */
+  /**
+   * Creates the exception. The problem is logged and stored with the dead letter, so it must not
+   * quote the payload.
+   */
   public UnreadablePayloadException(String problem) {
     super(problem);
   }

@@ -7,10 +7,9 @@ import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
- * UUIDs of version 7 (RFC 9562): 48 bits of Unix milliseconds, a counter of 12 bits, 62 random
- * bits. Each is greater than all that the same instance made before, on whatever thread and also
- * when the clock stands still or steps back: then the counter goes on, and carries into the
- * milliseconds.
+ * Generates UUIDs of version 7 (RFC 9562): 48 bits of Unix milliseconds, a counter of 12 bits and
+ * 62 random bits. Each is greater than all that the same instance generated before, on any thread.
+ * If the clock stands still or steps back, the counter continues and carries into the milliseconds.
  */
 final class Uuid7 {
 
@@ -22,7 +21,7 @@ final class Uuid7 {
   private static final long VERSION = 7L << COUNTER_BITS;
   private static final long VARIANT = 1L << 63;
 
-  /** The one that all events of this process share. */
+  /** The generator that all events of this process share. */
   static final Uuid7 SHARED = new Uuid7(System::currentTimeMillis, new SecureRandom()::nextLong);
 
   private final LongSupplier clockMillis;

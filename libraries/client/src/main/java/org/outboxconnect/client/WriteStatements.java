@@ -62,6 +62,8 @@ final class WriteStatements {
   }
 
   /**
+   * Takes the locks, if they are enabled, and writes the events.
+   *
    * @param what the call, as in "append 3 events"
    */
   void execute(Connection connection, EventColumns columns, String what) throws SQLException {

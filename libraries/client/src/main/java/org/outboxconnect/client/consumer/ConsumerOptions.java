@@ -21,8 +21,8 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.contract.internal.Backoff;
 
 /**
- * What an {@link InboxConsumer.Builder} has collected. It has the defaults, and assembles the
- * internal {@link Settings} from them. Not thread-safe.
+ * The options that an {@link InboxConsumer.Builder} has collected. This class has the defaults, and
+ * assembles the internal {@link Settings}. Not thread-safe.
  */
 final class ConsumerOptions {
 

@@ -17,7 +17,7 @@ public record DeadLetterNotice(
     int attempts,
     @Nullable Throwable failure) {
 
-  /** Contains nothing of the record's content. */
+  /** Returns the consumer, position and reason, but none of the record's content. */
   @Override
   public String toString() {
     return "DeadLetterNotice[consumer=%s, position=%s, reason=%s]"

@@ -3,7 +3,8 @@ package org.outboxconnect.client.consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies messages whose event ID does not, such as several that were derived from one event.
+ * Identifies messages whose event ID is not unique, such as several that were derived from one
+ * event.
  */
 @FunctionalInterface
 public interface IdFunction {

@@ -6,14 +6,15 @@ public enum IdentifyBy {
   EVENT_ID,
 
   /**
-   * The same, but a record without an ID is identified by its topic, partition, offset and
-   * timestamp. An existing consumer can switch to it.
+   * The event ID in the headers. A record without one is identified by its topic, partition, offset
+   * and timestamp. An existing consumer can switch to it.
    */
   EVENT_ID_OR_POSITION,
 
   /**
    * The header {@code eventId} within its topic, or else the position, as for Spring's {@code
-   * Idempotent}. It does not recognize the events that were applied under another setting.
+   * Idempotent}. This setting does not recognize the events that were applied under another
+   * setting.
    */
   TOPIC_EVENT_ID_OR_POSITION
 }

@@ -156,7 +156,10 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Identifies messages by their content. Those that were applied without it look new. */
+    /**
+     * Sets a function that identifies messages by their content. Messages that were applied without
+     * it look new.
+     */
     public Builder idFunction(IdFunction function) {
       options.idFunction = requireNonNull(function, "function");
       return this;
@@ -302,7 +305,10 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets what follows a dead letter of the same key. The default is {@link KeyPolicy#WAIT}. */
+    /**
+     * Sets what happens to the later records of a key that has a dead letter. The default is {@link
+     * KeyPolicy#WAIT}.
+     */
     public Builder keyPolicy(KeyPolicy keyPolicy) {
       options.keyPolicy = requireNonNull(keyPolicy, "keyPolicy");
       return this;

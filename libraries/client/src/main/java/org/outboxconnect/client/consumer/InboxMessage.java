@@ -37,15 +37,16 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * Another component would break the record patterns of existing programs. So a value that is not
-   * UTF-8 is held with one character per byte, and marked by this entry of the field {@code
-   * headers}. The accessors hide both. No record has this header: its name is not valid Unicode.
+   * The entry of the field {@code headers} that marks a value that is not UTF-8. Such a value is
+   * held with one character per byte, because another record component would break the record
+   * patterns of existing programs. The accessors hide both the encoding and the marker. No record
+   * has this header: its name is not valid Unicode.
    */
   private static final String BINARY = "\uD800binary";
 
   private static final String BINARY_KEY = "\uD800binary key";
 
-  /** For tests of handlers; the consumer makes its own. */
+  /** Creates a message, for tests of handlers. The consumer creates its own. */
   public InboxMessage {
     requireNonNull(id, "id");
     requireNonNull(position, "position");
@@ -183,7 +184,7 @@ public record InboxMessage(
     return headers.get(EVENT_TYPE);
   }
 
-  /** Id and position; nothing of the content. */
+  /** Returns the ID and the position, but none of the content. */
   @Override
   public String toString() {
     return "InboxMessage[id=%s, position=%s]".formatted(id, position);

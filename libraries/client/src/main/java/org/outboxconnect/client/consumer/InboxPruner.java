@@ -159,8 +159,9 @@ public final class InboxPruner {
     private Builder() {}
 
     /**
-     * Required. The inbox needs the migrations up to V4. The role needs SELECT, UPDATE and DELETE
-     * on {@code inbox} and {@code inbox_parked}, and must own a partitioned inbox.
+     * Sets the database that holds the inbox. Required. The inbox needs the migrations up to V4.
+     * The role needs SELECT, UPDATE and DELETE on {@code inbox} and {@code inbox_parked}, and must
+     * own a partitioned inbox.
      */
     public Builder dataSource(DataSource inboxDatabase) {
       this.dataSource = requireNonNull(inboxDatabase, "dataSource");
@@ -173,13 +174,15 @@ public final class InboxPruner {
       return this;
     }
 
-    /** Settings of a Kafka client: {@code bootstrap.servers} and the login. Required. */
+    /**
+     * Sets the Kafka client's settings: {@code bootstrap.servers} and the credentials. Required.
+     */
     public Builder kafka(Map<String, ?> clientSettings) {
       this.kafka = new HashMap<>(clientSettings);
       return this;
     }
 
-    /** A consumer that has messages in the inbox. Required for each of them. */
+    /** Adds a consumer that has messages in the inbox. Required for each of them. */
     public Builder source(InboxSource source) {
       this.sources.add(requireNonNull(source, "source"));
       return this;
@@ -219,14 +222,15 @@ public final class InboxPruner {
     }
 
     /**
-     * Declares that these offsets are never reset, so topics may keep records beyond {@code keep}.
+     * Declares that the sources' offsets are never reset, so topics may keep records beyond {@code
+     * keep}.
      */
     public Builder acceptOffsetsSetBack() {
       this.offsetsSetBackAccepted = true;
       return this;
     }
 
-    /** Declares that these groups are never empty for {@code offsets.retention.minutes}. */
+    /** Declares that the sources' groups are never empty for {@code offsets.retention.minutes}. */
     public Builder acceptOffsetsExpire() {
       this.offsetsExpireAccepted = true;
       return this;

@@ -26,8 +26,8 @@ public record InboxSource(
   /**
    * Checks the parts.
    *
-   * @throws IllegalArgumentException if a name is blank, no topic is named or Kafka has no such
-   *     reset
+   * @throws IllegalArgumentException if a name is blank, no topic is named or {@code
+   *     autoOffsetReset} is not a value that Kafka knows
    */
   public InboxSource {
     requireName("consumer", consumer);
@@ -43,7 +43,7 @@ public record InboxSource(
   }
 
   /**
-   * A source by the settings of its Kafka consumer.
+   * Creates a source from the settings of its Kafka consumer.
    *
    * @param consumer its name in the inbox
    * @param settings {@code group.id}, and {@code auto.offset.reset}: {@code earliest} if it is

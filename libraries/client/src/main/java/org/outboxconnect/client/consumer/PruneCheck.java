@@ -13,7 +13,7 @@ import java.util.List;
  */
 public record PruneCheck(Instant cutoff, List<PruneReason> reasons) {
 
-  /** Checks that both parts are there. */
+  /** Requires a non-null cutoff, and copies the reasons. */
   public PruneCheck {
     requireNonNull(cutoff, "cutoff");
     reasons = List.copyOf(reasons);

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import org.outboxconnect.contract.internal.Hinted;
 
 /**
- * Why nothing is deleted. Immutable.
+ * A reason why the pruner deletes nothing. Immutable.
  *
  * @param kind what it is about
  * @param consumer name in the inbox
@@ -60,7 +60,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     CONSUMER_UNKNOWN
   }
 
-  /** Checks that all parts are there. */
+  /** Requires all components to be non-null. */
   public PruneReason {
     requireNonNull(kind, "kind");
     requireNonNull(consumer, "consumer");
@@ -69,7 +69,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     requireNonNull(hint, "hint");
   }
 
-  /** With a message that has no separate hint. */
+  /** Creates a reason whose message has no separate hint. */
   public PruneReason(Kind kind, String consumer, String topic, String message) {
     this(kind, consumer, topic, message, "");
   }

@@ -10,7 +10,7 @@ public record RecordPosition(String topic, int partition, long offset) {
     requireNonNull(topic, "topic");
   }
 
-  /** As Kafka's tools write it: {@code order.events-3@42}. */
+  /** Formats the position as Kafka's tools do: {@code order.events-3@42}. */
   @Override
   public String toString() {
     return "%s-%d@%d".formatted(topic, partition, offset);

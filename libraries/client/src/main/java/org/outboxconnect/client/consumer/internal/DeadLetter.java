@@ -12,14 +12,17 @@ import org.outboxconnect.client.consumer.DeadLetterReason;
 public record DeadLetter(
     Received record, DeadLetterReason reason, @Nullable String error, int attempts) {
 
-  /** For a record that is unreadable or must wait for an earlier one of its key. */
+  /**
+   * Creates the dead letter of a record that is unreadable or must wait for an earlier one of its
+   * key.
+   */
   public static DeadLetter untried(Received record) {
     return record instanceof Received.Unreadable unreadable
         ? unreadable(record, unreadable.problem())
         : new DeadLetter(record, DeadLetterReason.WAITS, null, 0);
   }
 
-  /** For a record whose ID, key or payload cannot be read. */
+  /** Creates the dead letter of a record whose ID, key or payload cannot be read. */
   public static DeadLetter unreadable(Received record, String problem) {
     return new DeadLetter(record, DeadLetterReason.UNREADABLE, problem, 0);
   }

@@ -63,7 +63,9 @@ public final class Failures {
     return parent.lookingAt() ? " (trace " + parent.group(1) + ")" : "";
   }
 
-  /** Adds the application's stack frame that the root cause came from. */
+  /**
+   * Describes the failure, and adds the application's stack frame that the root cause came from.
+   */
   public static String locate(Throwable failure) {
     Throwable root = Causes.root(failure);
     String cause = root == failure ? "" : ", caused by " + root.getClass().getName();

@@ -44,7 +44,10 @@ final class HttpStatuses {
     return false;
   }
 
-  /** Looks each method up in the declared type, because the actual class may not be public. */
+  /**
+   * Whether the getters lead to a status that means unavailable. Each method is looked up in the
+   * declared type, because the actual class may not be public.
+   */
   private static boolean hasUnavailableStatus(Object failure, Class<?> base, String getters) {
     Object value = failure;
     Class<?> type = base;

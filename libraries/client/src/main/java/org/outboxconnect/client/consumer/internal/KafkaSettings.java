@@ -86,14 +86,15 @@ public final class KafkaSettings {
     return admin;
   }
 
-  /** For the consumer in its group. */
+  /** Returns the settings of the consumer that joins the group. */
   public Map<String, Object> consumer() {
     Map<String, Object> consumer = new HashMap<>();
     // A group that is new, or whose offsets expired, must not skip records.
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     // A relay may write in Kafka transactions, and abort one.
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-    // The broker would use its default partition count, and adding partitions later moves keys.
+    // The broker would create a missing topic with its default partition count, and adding
+    // partitions later moves keys.
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     consumer.putAll(given);
     consumer.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
@@ -105,7 +106,7 @@ public final class KafkaSettings {
     return text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest").equalsIgnoreCase("earliest");
   }
 
-  /** For reading the dead-letter topic without a group. */
+  /** Returns the settings for reading the dead-letter topic without a group. */
   public Map<String, Object> reader() {
     Map<String, Object> reader = consumer();
     reader.keySet().removeAll(GROUP_KEYS);
@@ -113,15 +114,17 @@ public final class KafkaSettings {
     return reader;
   }
 
-  /** For the producer of dead letters. */
+  /** Returns the settings of the producer of dead letters. */
   public Map<String, Object> producer() {
     Map<String, Object> producer = new HashMap<>();
     producer.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_REQUEST_BYTES);
-    // Brokers limit compressed batches, and the record may have arrived in one.
+    // Brokers limit a batch's compressed size, and the record may have fit only because it was
+    // compressed.
     producer.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
     given.forEach(
         (key, value) -> {
-          // Others may be those of a login module, an interceptor or a config provider.
+          // Keep unknown keys: they may belong to a login module, an interceptor or a config
+          // provider.
           boolean known = ConsumerConfig.configNames().contains(key);
           boolean shared =
               ProducerConfig.configNames().contains(key) && !CONSUMER_ONLY.contains(key);

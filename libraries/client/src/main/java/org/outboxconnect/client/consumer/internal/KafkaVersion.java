@@ -2,7 +2,10 @@ package org.outboxconnect.client.consumer.internal;
 
 import org.apache.kafka.clients.consumer.GroupProtocol;
 
-/** Tests for a class instead of a version string, which vendors' builds change. */
+/**
+ * Checks the version of kafka-clients. It tests for a class instead of a version string, which
+ * vendors' builds change.
+ */
 public final class KafkaVersion {
 
   private KafkaVersion() {}

@@ -13,10 +13,10 @@ public sealed interface Received {
   /** The record as it was polled. */
   ConsumerRecord<byte[], byte[]> raw();
 
-  /** For a dead letter, this is the position in the source topic. */
+  /** The record's position. For a dead letter, this is the position in the source topic. */
   RecordPosition position();
 
-  /** As {@link InboxMessage#key}. */
+  /** The record's key, in the form of {@link InboxMessage#key}. */
   @Nullable String key();
 
   /** The partition of {@link #position}. */

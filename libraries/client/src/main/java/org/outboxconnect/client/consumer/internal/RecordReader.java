@@ -35,7 +35,10 @@ public final class RecordReader {
       new ReusedIds(
           "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean");
 
-  /** Takes the source of IDs that are not UUIDs, by topic, and the inbox that replays address. */
+  /**
+   * Creates a reader. {@code idSources} names, by topic, the source of IDs that are not UUIDs. The
+   * inbox decides whether a replay addresses this consumer.
+   */
   public RecordReader(
       Map<String, String> idSources, IdentifyBy identifyBy, IdFunction idFunction, Inbox inbox) {
     this.idSources = Map.copyOf(idSources);
@@ -44,7 +47,7 @@ public final class RecordReader {
     this.inbox = inbox;
   }
 
-  /** Never throws; an invalid record is {@link Received.Unreadable}. */
+  /** Decodes a record. This never throws: an invalid record is {@link Received.Unreadable}. */
   public Received read(ConsumerRecord<byte[], byte[]> raw) {
     RecordPosition position = new RecordPosition(raw.topic(), raw.partition(), raw.offset());
     UUID eventId = eventId(raw);
@@ -104,7 +107,7 @@ public final class RecordReader {
     }
     UUID id = RecordIds.uuid(header);
     String source = idSources.get(record.topic());
-    // Before eventId, so that an event has one UUID whichever relay sent it.
+    // Prefer the mapped id to eventId, so that an event has one UUID whichever relay sent it.
     if (id == null && source != null && header.value().length > 0) {
       return MessageIds.of(source, new String(header.value(), UTF_8));
     }
@@ -112,8 +115,9 @@ public final class RecordReader {
   }
 
   /**
-   * A relay adds {@code id} after {@code eventId}. In a record from {@code OutboxProducer}, an
-   * {@code id} is the application's own, and comes first.
+   * Chooses the header that holds the event's ID, by the order of the two. A relay adds {@code id}
+   * after {@code eventId}. In a record from {@code OutboxProducer}, an {@code id} is the
+   * application's own, and comes first.
    */
   private static @Nullable Header idHeader(Headers headers) {
     Header id = headers.lastHeader(HeaderNames.ID);

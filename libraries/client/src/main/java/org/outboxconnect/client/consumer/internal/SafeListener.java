@@ -5,7 +5,7 @@ import java.lang.System.Logger.Level;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Serializes the calls to an application's listener, and contains its exceptions. */
+/** Serializes the calls to an application's listener, and catches its exceptions. */
 public final class SafeListener<L> {
 
   private static final Logger LOG = System.getLogger(SafeListener.class.getName());
@@ -18,7 +18,7 @@ public final class SafeListener<L> {
     this.listener = listener;
   }
 
-  /** Logs only the first exception. */
+  /** Calls the listener and catches its exceptions, of which only the first is logged. */
   public synchronized void call(Consumer<L> event) {
     try {
       event.accept(listener);

@@ -5,7 +5,7 @@ public class Stopped extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /** Has no stack trace. */
+  /** Creates the exception without a stack trace. */
   public Stopped() {
     super("stopped", null, false, false);
   }

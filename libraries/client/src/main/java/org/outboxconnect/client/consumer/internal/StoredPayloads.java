@@ -19,7 +19,7 @@ import org.outboxconnect.contract.internal.Hex;
  */
 public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
 
-  /** Dead-letters every reference. */
+  /** The setting without a payload store, under which every reference is dead-lettered. */
   public static final StoredPayloads NONE =
       new StoredPayloads(null, PayloadReference.DEFAULT_MAX_BYTES);
 
@@ -113,7 +113,10 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
   public static final class Outage extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Not the cause, so that the SQL error of a store is not mistaken for the inbox's. */
+    /**
+     * What the store threw. It is not the cause, so that a store's SQL error is not mistaken for
+     * the inbox's.
+     */
     private final Exception failure;
 
     Outage(Exception failure) {
