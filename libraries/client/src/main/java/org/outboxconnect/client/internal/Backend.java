@@ -15,7 +15,10 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 /** A connection, and what differs between PostgreSQL and the other SQL databases behind it. */
 public sealed interface Backend permits PostgresBackend, StandardBackend {
 
-  /** The only place where the client decides which it is. It sends nothing. */
+  /**
+   * Returns the backend of a connection, without sending anything. This is where the client decides
+   * which kind of database it has.
+   */
   static Backend of(Connection connection) throws SQLException {
     return Sql.of(connection)
         .<Backend>map(StandardBackend::new)
@@ -25,11 +28,14 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** Statements that commit separately. */
   @FunctionalInterface
   interface Work<T> {
-    /** Runs them. */
+    /** Runs the statements. */
     T on(Backend backend) throws SQLException;
   }
 
-  /** A pool may hand out connections with auto-commit off or at another isolation level. */
+  /**
+   * Runs the work on a borrowed connection in auto-commit mode. A pool may hand out connections
+   * with auto-commit off or at another isolation level.
+   */
   static <T> T inAutoCommit(DataSource pool, Work<T> work) throws SQLException {
     return SqlDatabase.borrow(
         pool,
@@ -43,13 +49,16 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** Whether an error aborts the whole transaction. Otherwise the client has to roll it back. */
   boolean abortsTransactions();
 
-  /** Detects that the database has ended the transaction, and begun another. */
+  /**
+   * Returns a mark that detects whether the database has since ended the transaction and begun
+   * another.
+   */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
   /** Makes the commit wait for its flush, because a Kafka offset is committed after it. */
   void requireDurableCommit() throws SQLException;
 
-  /** Examines table {@code inbox}, where its inserts cannot do that. */
+  /** Looks for a defect of table {@code inbox}, on a database where its inserts cannot do that. */
   Optional<InboxDefect> findDefect(InboxSchema schema) throws SQLException;
 
   /** Deletes the inbox row of a message. */

@@ -21,7 +21,7 @@ public final class CallSites {
         .map(Object::toString);
   }
 
-  /** False for a framework, a proxy and our own code. */
+  /** Whether a frame is the application's: false for a framework, a proxy and our own code. */
   public static boolean isApplication(StackFrame frame) {
     return !FRAMEWORK.matcher(frame.getClassName()).matches();
   }

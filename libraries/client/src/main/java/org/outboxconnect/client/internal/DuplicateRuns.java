@@ -10,13 +10,13 @@ import java.lang.System.Logger.Level;
 public final class DuplicateRuns {
   private static final Logger LOG = System.getLogger(DuplicateRuns.class.getName());
 
-  /** Twice Kafka's default for max.poll.records. */
+  /** The length of a run that is logged: twice Kafka's default for max.poll.records. */
   private static final int LONG_RUN = 1000;
 
   private final String consumer;
   private long length;
 
-  /** For one name in the inbox. */
+  /** Creates the counter for the consumer with this name in the inbox. */
   public DuplicateRuns(String consumer) {
     this.consumer = consumer;
   }

@@ -16,7 +16,10 @@ public final class InboxSchema {
   /** Leaves the names to the connection's search path. */
   public static final InboxSchema SEARCH_PATH = new InboxSchema("");
 
-  /** Such a name is safe both as a quoted identifier and inside a string literal. */
+  /**
+   * The accepted schema names, which are safe both as a quoted identifier and inside a string
+   * literal.
+   */
   private static final Pattern NAME = Pattern.compile("[\\w-]{1,63}");
 
   private static final Pattern OBJECT = Pattern.compile("(?<=FROM |INTO |UPDATE |')(?=inbox)");
@@ -29,7 +32,7 @@ public final class InboxSchema {
   }
 
   /**
-   * Takes the name as it appears in the catalog.
+   * Returns the schema with this name, which is spelled as in the catalog.
    *
    * @throws IllegalArgumentException unless it has 1 to 63 ASCII letters, digits, _ or -
    */

@@ -38,7 +38,7 @@ public record PayloadReference(
     return contentType == null ? value.startsWith(START) : contentType.equals(CONTENT_TYPE);
   }
 
-  /** Empty if the text is not a valid reference. Unknown members are ignored. */
+  /** Parses a reference, ignoring unknown members. Empty if the text is not a valid reference. */
   public static Optional<PayloadReference> parse(String json) {
     Map<String, String> members = members(json);
     String location = members.get("location");
@@ -70,7 +70,7 @@ public record PayloadReference(
     return members;
   }
 
-  /** The payload of the event. */
+  /** Returns the reference as JSON, which becomes the event's payload. */
   public String toJson() {
     StringWriter text = new StringWriter();
     try (JsonGenerator json = JSON.createGenerator(text)) {

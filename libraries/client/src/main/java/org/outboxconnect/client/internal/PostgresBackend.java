@@ -23,7 +23,7 @@ public record PostgresBackend(Connection connection) implements Backend {
       CASE WHEN pg_catalog.current_setting('synchronous_commit') = 'off'
         THEN pg_catalog.set_config('synchronous_commit', 'on', true) END""";
 
-  // A skip scan of the primary key: there are few names and many messages.
+  // Lists the consumers with a skip scan of the primary key: there are few names and many messages.
   private static final String CONSUMERS =
       """
       WITH RECURSIVE names (consumer) AS (
@@ -66,7 +66,7 @@ public record PostgresBackend(Connection connection) implements Backend {
         message);
   }
 
-  /** In seconds, because a day may have 23 hours in the session's time zone. */
+  /** Subtracts the time in seconds, because a day may have 23 hours in the session's time zone. */
   @Override
   public OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException {
     String sql = "SELECT clock_timestamp() - make_interval(secs => ?)";

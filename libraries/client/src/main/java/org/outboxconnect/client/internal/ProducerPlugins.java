@@ -33,7 +33,7 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
           .define(VALUE, ConfigDef.Type.CLASS, null, Importance.HIGH, "")
           .define(INTERCEPTORS, ConfigDef.Type.LIST, List.of(), Importance.LOW, "");
 
-  /** Since Kafka 4.1. */
+  /** Whether an interceptor's acknowledgement takes the headers, as it does since Kafka 4.1. */
   private static final boolean ACKNOWLEDGES_WITH_HEADERS =
       Arrays.stream(ProducerInterceptor.class.getMethods())
           .anyMatch(method -> method.getParameterCount() == 3);
@@ -42,7 +42,7 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
   private final Serializer<V> values;
   private final List<ProducerInterceptor<K, V>> interceptors = new ArrayList<>();
 
-  /** Creates the serializers that are null from the settings. */
+  /** Creates the interceptors from the settings, and also each serializer that is null. */
   @SuppressWarnings("unchecked")
   public ProducerPlugins(
       Map<String, ?> settings, @Nullable Serializer<K> keys, @Nullable Serializer<V> values) {
@@ -84,7 +84,7 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
     return serializer;
   }
 
-  /** The record that the interceptors make of it. */
+  /** Passes the record through the interceptors, and returns the result. */
   public ProducerRecord<K, V> intercept(ProducerRecord<K, V> record) {
     ProducerRecord<K, V> current = record;
     for (ProducerInterceptor<K, V> interceptor : interceptors) {
@@ -97,12 +97,12 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
     return current;
   }
 
-  /** The serializer may add headers to the record. */
+  /** Serializes the key. The serializer may add headers to the record. */
   public byte @Nullable [] key(ProducerRecord<K, V> record) {
     return serialize(keys, KEY, record, record.key());
   }
 
-  /** The serializer may add headers to the record. */
+  /** Serializes the value. The serializer may add headers to the record. */
   public byte @Nullable [] value(ProducerRecord<K, V> record) {
     return serialize(values, VALUE, record, record.value());
   }
@@ -137,7 +137,10 @@ public final class ProducerPlugins<K, V> implements AutoCloseable {
     }
   }
 
-  /** Logs a failure that Kafka's client would ignore too. Its message may quote the record. */
+  /**
+   * Logs a plugin's failure that Kafka's client would ignore too. It omits the message, which may
+   * quote the record.
+   */
   public static void warn(Object plugin, Exception failure) {
     LOG.log(
         Level.WARNING,

@@ -25,7 +25,7 @@ public final class RecordIds {
     return uuid(headers.lastHeader(HeaderNames.EVENT_ID));
   }
 
-  /** Null unless the header is a UUID. */
+  /** Parses the header's value as a UUID; null if it is not one. */
   public static @Nullable UUID uuid(@Nullable Header header) {
     // UUID.fromString also accepts shorter texts.
     if (header == null || header.value() == null || header.value().length != UUID_LENGTH) {
@@ -38,7 +38,10 @@ public final class RecordIds {
     }
   }
 
-  /** From the header {@code eventId}, which can be any text; null if it is missing or empty. */
+  /**
+   * Derives the identity from the header {@code eventId}, which can be any text. Null if that is
+   * missing or empty.
+   */
   public static @Nullable UUID ofEvent(String topic, Headers headers) {
     Header header = headers.lastHeader(HeaderNames.EVENT_ID);
     UUID eventId = uuid(header);
@@ -52,13 +55,16 @@ public final class RecordIds {
         MessageIds.of("event " + topic, eventId.toString()));
   }
 
-  /** For a record without one. The timestamp differs when a recreated topic reuses the offset. */
+  /**
+   * Derives the identity of a record without an event ID from its position. The timestamp differs
+   * when a recreated topic reuses the offset.
+   */
   public static UUID ofPosition(String topic, int partition, long offset, long timestamp) {
     return withTime(
         timestamp, MessageIds.of("position " + topic, partition + " " + offset + " " + timestamp));
   }
 
-  /** For an identity that the application has chosen. */
+  /** Derives the identity from a key that the application has chosen. */
   public static UUID ofKey(String topic, String key) {
     return MessageIds.of("key " + topic, key);
   }

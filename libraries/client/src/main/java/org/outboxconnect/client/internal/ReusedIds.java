@@ -19,7 +19,7 @@ public final class ReusedIds {
   private final Set<String> reportedTopics = new HashSet<>();
   private final String hint;
 
-  /** The hint says how to give the records identities of their own. */
+  /** Creates the detector. The hint says how to give the records identities of their own. */
   public ReusedIds(String hint) {
     this.hint = hint;
   }

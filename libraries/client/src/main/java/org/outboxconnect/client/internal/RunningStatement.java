@@ -9,13 +9,16 @@ import java.sql.Statement;
 import java.util.Map;
 import org.outboxconnect.contract.internal.Daemons;
 
-/** The statement that another thread waits for. */
+/** Cancels a statement that another thread is waiting for. */
 public final class RunningStatement {
 
   private static final Logger LOG = System.getLogger(RunningStatement.class.getName());
   private static final long TIMEOUT_MILLIS = 10_000;
 
-  /** JDBC cannot cancel through a connection, so each driver is called by its class name. */
+  /**
+   * How to cancel with each driver, by the name of its connection class. JDBC itself cannot cancel
+   * through a connection.
+   */
   private static final Map<String, Canceller> DRIVERS =
       Map.of(
           "org.postgresql.PGConnection", own -> call(own, "cancelQuery"),
@@ -52,7 +55,10 @@ public final class RunningStatement {
         });
   }
 
-  /** Connector/J can cancel only through the statement, which belongs to the application. */
+  /**
+   * Sends KILL QUERY on a second connection. Connector/J can cancel only through the statement,
+   * which belongs to the application.
+   */
   private static void killQuery(Object connection)
       throws ReflectiveOperationException, SQLException {
     Object session = call(connection, "getSession");
@@ -66,7 +72,10 @@ public final class RunningStatement {
     }
   }
 
-  /** H2 can cancel only through the statement too, and keeps that in a private field. */
+  /**
+   * Cancels the statement that H2's connection keeps in a private field. H2 can cancel only through
+   * the statement.
+   */
   private static void cancelOnH2(Object connection)
       throws ReflectiveOperationException, SQLException {
     Field running = connection.getClass().getDeclaredField("executingStatement");

@@ -16,7 +16,7 @@ import org.outboxconnect.sql.internal.Table;
 /** A database that has an {@link SqlDialect}. */
 public record StandardBackend(Sql sql) implements Backend {
 
-  /** For code that runs only on such a database. */
+  /** Returns the connection's {@link Sql}, for code that runs only on such a database. */
   public static Sql sql(Connection connection) throws SQLException {
     return ((StandardBackend) Backend.of(connection)).sql();
   }
@@ -31,7 +31,7 @@ public record StandardBackend(Sql sql) implements Backend {
     return sql.dialect().markTransaction(sql.connection());
   }
 
-  /** These databases have no such setting for one transaction. */
+  /** Does nothing, because these databases cannot set the durability of one transaction. */
   @Override
   public void requireDurableCommit() {}
 

@@ -13,7 +13,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.IOException;
 import org.outboxconnect.client.PayloadSerializer;
 
-/** Loading this class needs jackson-databind 2. */
+/** Serializes payloads with Jackson 2. Loading this class needs jackson-databind 2. */
 public final class Jackson2 {
 
   /** Writes times as ISO 8601, and NaN unquoted so that the writer rejects it. */

@@ -12,7 +12,7 @@ import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
-/** Loading this class needs jackson-databind 3. */
+/** Serializes payloads with Jackson 3. Loading this class needs jackson-databind 3. */
 public final class Jackson3 {
 
   /** Behaves like {@link Jackson2#DEFAULT}. */

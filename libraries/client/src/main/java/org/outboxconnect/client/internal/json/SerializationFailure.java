@@ -35,7 +35,7 @@ public record SerializationFailure(String field, @Nullable String unsupportedTyp
         unsupported ? type : null);
   }
 
-  /** The keys of a map are content, so they are left out. */
+  /** Formats one step of a field's path. The keys of a map are content, so they are left out. */
   static String step(@Nullable Object owner, @Nullable String name, int index) {
     return name == null ? "[" + index + "]" : owner instanceof Map<?, ?> ? ".*" : "." + name;
   }

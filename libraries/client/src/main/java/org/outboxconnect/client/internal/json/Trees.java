@@ -3,7 +3,10 @@ package org.outboxconnect.client.internal.json;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.PayloadSerializer;
 
-/** Jackson trees. Each major version takes the other's tree for a bean, and writes its getters. */
+/**
+ * Recognizes the trees of both Jackson versions. Each major version mistakes the other's tree for a
+ * bean, and would write its getters.
+ */
 public final class Trees {
 
   static final @Nullable Class<?> JACKSON_2 = load("com.fasterxml.jackson.databind.JsonNode");

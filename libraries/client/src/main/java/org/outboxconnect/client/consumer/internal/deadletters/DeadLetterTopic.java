@@ -42,7 +42,7 @@ public final class DeadLetterTopic implements AutoCloseable {
   private final Stop stop;
   private @Nullable Producer<byte[], byte[]> producer;
 
-  /** A request to stop ends the retries. */
+  /** Creates the writer. A request on {@code stop} ends its retries. */
   public DeadLetterTopic(Settings settings, Stop stop) {
     this.settings = settings;
     this.stop = stop;

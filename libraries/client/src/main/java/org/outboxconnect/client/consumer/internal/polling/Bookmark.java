@@ -5,8 +5,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an offset relies on. It is committed as the offset's metadata, so that the next owner of the
- * partition can verify it. Kafka's tools clear the metadata when an operator resets an offset.
+ * The topic identity and database progress that a committed offset relies on. It is committed as
+ * the offset's metadata, so that the next owner of the partition can verify it. Kafka's tools clear
+ * the metadata when an operator resets an offset.
  *
  * @param topic the topic that the offset belongs to; null until the brokers have reported it
  * @param checkpoint a value that {@code inbox_progress.finished_to} has durably reached, or 0
@@ -20,10 +21,13 @@ record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
           "inbox checkpoint=(\\d{1,18})(?: cluster=(\\S+) topic=(\\S+))? consumer=(.*)",
           Pattern.DOTALL);
 
-  /** Unlike its name, this changes when a topic is deleted and recreated. */
+  /**
+   * Identifies a topic by its cluster and ID. Unlike the name, the ID changes when a topic is
+   * deleted and recreated.
+   */
   record TopicIdentity(String clusterId, String topicId) {}
 
-  /** Returns {@link #NONE} for metadata that this consumer did not write. */
+  /** Parses an offset's metadata. Returns {@link #NONE} if this consumer did not write it. */
   static Bookmark parse(String metadata, String consumer) {
     Matcher fields = METADATA.matcher(metadata);
     if (!fields.matches() || !consumer.equals(fields.group(4))) {
@@ -40,7 +44,10 @@ record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
     return "inbox checkpoint=" + checkpoint + identity + " consumer=" + consumer;
   }
 
-  /** In another cluster the topic is a mirror with translated offsets, not a recreated topic. */
+  /**
+   * Whether the topic was recreated after this bookmark was written. A topic in another cluster
+   * does not count: it is a mirror with translated offsets.
+   */
   boolean predates(TopicIdentity current) {
     return topic != null
         && topic.clusterId.equals(current.clusterId)

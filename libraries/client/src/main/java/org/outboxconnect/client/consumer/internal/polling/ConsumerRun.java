@@ -34,7 +34,8 @@ public final class ConsumerRun {
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
 
-  // A broker learns of a topic only after its creation has been confirmed.
+  // How often to look for the dead-letter topic. A broker can learn of a topic after its creation
+  // has been confirmed.
   private static final int NEW_TOPIC_CHECKS = 20;
   private static final Duration NEW_TOPIC_INTERVAL = Duration.ofMillis(250);
   private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
@@ -49,7 +50,7 @@ public final class ConsumerRun {
   private long warnAt;
   private boolean interrupted;
 
-  /** Does not connect yet. */
+  /** Prepares the run, without connecting. */
   public ConsumerRun(Settings settings) {
     this.settings = settings;
   }
@@ -120,7 +121,10 @@ public final class ConsumerRun {
     LOG.log(Level.INFO, "Inbox consumer [{0}] has stopped", settings.name());
   }
 
-  /** The host name of a broker in a container may not resolve while that broker is down. */
+  /**
+   * Creates a Kafka client, and retries until a bootstrap server's name resolves. The host name of
+   * a broker in a container may not resolve while that broker is down.
+   */
   private <T> T whenResolved(Supplier<T> client) {
     while (true) {
       try {
@@ -136,7 +140,10 @@ public final class ConsumerRun {
     }
   }
 
-  /** Waits for the brokers, then fails now instead of at the first dead letter. */
+  /**
+   * Waits for the brokers, and fails if the dead-letter topic is missing. That is better than
+   * failing at the first dead letter.
+   */
   private void requireDeadLetterTopic(
       Consumer<byte[], byte[]> consumer, TopicIdentities identities) {
     int misses = 0;

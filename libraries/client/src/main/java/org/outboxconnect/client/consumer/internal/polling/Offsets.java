@@ -118,7 +118,10 @@ final class Offsets {
     bookmarks.computeIfPresent(partition, (same, old) -> new Bookmark(old.topic(), checkpoint));
   }
 
-  /** Returns false if the partitions were reassigned. The next call retries other failures. */
+  /**
+   * Commits the pending offsets, and returns false if the partitions were reassigned. After a
+   * retriable failure, the next call tries again.
+   */
   boolean commit() {
     if (uncommitted.isEmpty()) {
       return true;
@@ -137,7 +140,8 @@ final class Offsets {
   }
 
   /**
-   * The consumer protocol lists a partition briefly after revoking it, so bookmarks can be stale.
+   * Discards the bookmarks of newly assigned partitions, so that they are read again. They can be
+   * stale, because the consumer protocol still lists a partition briefly after revoking it.
    */
   void assigned(Collection<TopicPartition> partitions) {
     bookmarks.keySet().removeAll(partitions);

@@ -60,7 +60,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     this.closing = closing;
   }
 
-  /** Returns when {@code closing} is requested. */
+  /** Subscribes, and polls until {@code closing} is requested. */
   void run() {
     consumer.subscribe(settings.topics(), this);
     while (!closing.isRequested()) {
@@ -90,7 +90,10 @@ final class PollLoop implements ConsumerRebalanceListener {
     }
   }
 
-  /** Without records, an empty batch checks the database after an assignment and periodically. */
+  /**
+   * Starts a batch with the polled records. If there are none, it starts an empty batch after an
+   * assignment and periodically, which checks the database.
+   */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
     if (!verifyPositions(records) || (records.isEmpty() && System.nanoTime() - checkDueAt < 0)) {
       return;
@@ -108,7 +111,10 @@ final class PollLoop implements ConsumerRebalanceListener {
     start(new Batch(records, ends, offsets.checkpoints(), offsets.mirrored()));
   }
 
-  /** Returns false if the records must not be handled; they are then polled again. */
+  /**
+   * Checks that no position belongs to a deleted topic. Returns false if the records must not be
+   * handled; they are then polled again.
+   */
   private boolean verifyPositions(ConsumerRecords<byte[], byte[]> records) {
     try {
       if (offsets.load()) {
@@ -128,7 +134,10 @@ final class PollLoop implements ConsumerRebalanceListener {
     return recreated.isEmpty();
   }
 
-  /** The worker prepares the batch while the previous offsets are committed. */
+  /**
+   * Hands the batch to the worker, which prepares it while this thread commits the previous
+   * offsets.
+   */
   private void start(Batch batch) {
     inFlight = batch;
     worker.start(batch);
@@ -143,7 +152,10 @@ final class PollLoop implements ConsumerRebalanceListener {
     }
   }
 
-  /** A paused consumer should return no records, but any that it does must not be lost. */
+  /**
+   * Seeks back to these records and pauses their partitions. A paused consumer should return no
+   * records, but any that it does return must not be lost.
+   */
   private void unread(ConsumerRecords<byte[], byte[]> records) {
     seekBack(records);
     ifAssigned(records.partitions(), each -> consumer.pause(List.of(each)));
@@ -154,7 +166,10 @@ final class PollLoop implements ConsumerRebalanceListener {
         records.partitions(), each -> consumer.seek(each, records.records(each).get(0).offset()));
   }
 
-  /** Under the consumer protocol a partition can be revoked at any time, not only during a poll. */
+  /**
+   * Runs the action for each partition, and skips those that are no longer assigned. Under the
+   * consumer protocol a partition can be revoked at any time, not only during a poll.
+   */
   private static void ifAssigned(
       Collection<TopicPartition> partitions, java.util.function.Consumer<TopicPartition> action) {
     for (TopicPartition partition : partitions) {

@@ -29,7 +29,10 @@ final class TopicIdentities implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
-  /** An offset that is used or committed before the first answer cannot be verified. */
+  /**
+   * How long to wait for the first answer after an assignment. It is longer, because an offset that
+   * is used or committed before that answer cannot be verified.
+   */
   private static final Duration FIRST_WAIT = Duration.ofSeconds(5);
 
   private final Admin admin;
@@ -117,7 +120,10 @@ final class TopicIdentities implements AutoCloseable {
     return missing;
   }
 
-  /** A topic that cannot be described, for example because it does not exist, is left out. */
+  /**
+   * Requests the identity of each topic. A topic that cannot be described, for example because it
+   * does not exist, is left out.
+   */
   private CompletableFuture<Map<String, TopicIdentity>> request() {
     var clusterId = admin.describeCluster().clusterId().toCompletionStage().toCompletableFuture();
     CompletableFuture<Map<String, TopicIdentity>> answer =

@@ -40,6 +40,8 @@ public final class Batch {
   private volatile @Nullable Throwable failure;
 
   /**
+   * Creates the batch of one poll.
+   *
    * @param positions the consumer's positions after the poll, which skip transaction markers
    * @param checkpoints the checkpoint of every assigned partition
    * @param mirrored the partitions whose checkpoint comes from another cluster
@@ -78,13 +80,14 @@ public final class Batch {
     return all;
   }
 
-  /** The least {@code finished_to} that the database has if it has lost nothing. */
+  /** The lowest {@code finished_to} that the database can have if it has lost nothing. */
   public long checkpoint(TopicPartition partition) {
     return finishedTo.getOrDefault(partition, checkpoints.getOrDefault(partition, 0L));
   }
 
   /**
-   * The checkpoint in the offsets of the cluster where it was committed; null if that is this one.
+   * The checkpoint of a mirrored partition, in the offsets of the cluster where it was committed.
+   * Null if it was committed in this cluster.
    */
   @Nullable Long mirroredCheckpoint(TopicPartition partition) {
     return mirroredCheckpoints.get(partition);
@@ -134,7 +137,9 @@ public final class Batch {
     return Optional.ofNullable(failure);
   }
 
-  /** Returns false if the worker is still busy after the timeout. */
+  /**
+   * Waits for the batch to end, and returns false if the worker is still busy after the timeout.
+   */
   public boolean awaitEnd(Duration timeout) {
     try {
       return ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -143,7 +148,7 @@ public final class Batch {
     }
   }
 
-  /** Whether it has records of any of these partitions. */
+  /** Whether the batch has records of any of these partitions. */
   public boolean touches(Collection<TopicPartition> partitions) {
     return partitions.stream().anyMatch(ranges::containsKey);
   }

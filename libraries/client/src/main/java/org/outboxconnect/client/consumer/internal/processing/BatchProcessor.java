@@ -146,7 +146,7 @@ final class BatchProcessor {
     return ends;
   }
 
-  /** Keeps one stored payload in memory at a time. */
+  /** Processes the records individually, so that only one stored payload is in memory at a time. */
   private void processLarge(Begun begun, List<Received> records) {
     try {
       processIndividually(begun, records, Counting.ON_FAILURE);
@@ -157,7 +157,8 @@ final class BatchProcessor {
   }
 
   /**
-   * A partition between two attempts stays in flight, so that its next owner continues to count.
+   * Removes the in-flight marks of these partitions. A partition between two attempts keeps its
+   * mark, so that its next owner continues to count.
    */
   private void cancel(Set<TopicPartition> partitions) {
     Set<TopicPartition> idle = new HashSet<>(partitions);
@@ -220,7 +221,10 @@ final class BatchProcessor {
     }
   }
 
-  /** After a failure, only the partition that caused it is processed record by record. */
+  /**
+   * Applies the records in one transaction. After a failure, only the partition that caused it is
+   * processed record by record.
+   */
   private void processTogether(Begun begun, List<Received> records) {
     List<Received.WithMessage> selected = processor.select(records, begun.parked);
     Map<TopicPartition, Long> ends = ends(records);
@@ -275,7 +279,7 @@ final class BatchProcessor {
     }
   }
 
-  /** Returns false if the record is postponed. */
+  /** Applies or dead-letters one record. Returns false if it is postponed instead. */
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch.awaitRelease();
     stop.check();

@@ -39,7 +39,10 @@ final class ConsumerDatabase {
   private @Nullable Exception workFailure;
   private boolean committing;
 
-  /** Open while a transaction runs our own statements, so that they start no traces. */
+  /**
+   * The scope that suppresses tracing. It is open while a transaction runs the consumer's own
+   * statements, so that they start no traces.
+   */
   private Scope untraced = Scope.NONE;
 
   ConsumerDatabase(Settings settings, Stop stop) {
@@ -49,7 +52,10 @@ final class ConsumerDatabase {
     this.tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
   }
 
-  /** Calls the handler, so that a call that hangs can be ended together with its transaction. */
+  /**
+   * Returns the clock through which the handler is called, so that a call that hangs can be ended
+   * together with its transaction.
+   */
   HandlerClock clock() {
     return clock;
   }
@@ -77,7 +83,7 @@ final class ConsumerDatabase {
     return retrying(work, true);
   }
 
-  /** Lets work that calls the handler do so with the tracing that the application has. */
+  /** Wraps a handler so that the application's tracing resumes while it runs. */
   Settings.Handler traced(Settings.Handler handler) {
     return (connection, records) -> {
       resumeTracing();
@@ -94,7 +100,7 @@ final class ConsumerDatabase {
     untraced = Scope.NONE;
   }
 
-  /** For work that calls the handler. */
+  /** Returns the tables on this connection, for work that calls the handler. */
   Tables tablesOn(Connection connection) throws SQLException {
     return tables.on(connection);
   }
@@ -150,12 +156,18 @@ final class ConsumerDatabase {
     }
   }
 
-  /** A pool reports a database that no longer exists like one that is down. */
+  /**
+   * Whether the context has selected a database that no longer exists. A pool reports such a
+   * database like one that is down.
+   */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);
   }
 
-  /** Throws what the work threw, even if the runner has wrapped, replaced or swallowed it. */
+  /**
+   * Runs the work in one transaction. It throws what the work threw, even if the runner has
+   * wrapped, replaced or swallowed that.
+   */
   private <T> T once(TransactionRunner.Work<T> work, boolean callsHandler) throws Exception {
     workFailure = null;
     committing = false;

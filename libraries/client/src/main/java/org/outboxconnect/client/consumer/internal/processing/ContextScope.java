@@ -11,7 +11,9 @@ import org.outboxconnect.client.consumer.internal.Settings;
 /** The application's context for one message, which lasts until it is closed. */
 record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
 
-  /** With a context, a transaction has at most one record. */
+  /**
+   * Opens the context of the first record. With a context, a transaction has at most one record.
+   */
   static ContextScope open(Settings settings, List<Received.WithMessage> records)
       throws HandlerFailure {
     MessageContext hook = settings.context();
@@ -28,7 +30,10 @@ record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
     return context != null;
   }
 
-  /** A context that stays would send the next transaction to the wrong tenant. */
+  /**
+   * Removes the context. A failure stops the consumer, because a context that remains would send
+   * the next transaction to the wrong tenant.
+   */
   @Override
   public void close() {
     try {

@@ -19,7 +19,8 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 record Effects(Settings settings, Settings.Handler handler) {
 
   /**
-   * Runs in the open transaction, and returns the number of new messages.
+   * Records and applies the messages in the open transaction, and returns the number of new
+   * messages.
    *
    * @param beforeHandler runs between the insert and the handler; it may throw {@link Stopped}
    */
@@ -51,7 +52,10 @@ record Effects(Settings settings, Settings.Handler handler) {
     }
   }
 
-  /** A replay for this consumer also records the event's own ID, which may never have arrived. */
+  /**
+   * Returns the IDs to record in the inbox. A replay for this consumer also records the event's own
+   * ID, because the original may never have arrived.
+   */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
     for (Received.WithMessage record : records) {
@@ -77,7 +81,10 @@ record Effects(Settings settings, Settings.Handler handler) {
     return first;
   }
 
-  /** After the inbox insert, so that a duplicate does not need an object that may have expired. */
+  /**
+   * Fetches the stored payloads of these records. It runs after the inbox insert, so that a
+   * duplicate does not need an object that may have expired.
+   */
   private List<Received.WithMessage> withPayloads(
       Connection connection, List<Received.WithMessage> records) throws HandlerFailure {
     try {

@@ -77,7 +77,8 @@ final class HandlerClock {
   }
 
   /**
-   * Warns at doubling intervals. After the timeout it interrupts, and later aborts the connection.
+   * Logs a slow call at doubling intervals. After the timeout it interrupts the call, and later
+   * aborts its connection.
    */
   synchronized void watch(Runnable cancelStatement, Runnable abortConnection) {
     Call running = call;

@@ -27,14 +27,14 @@ final class HandlerFailure extends Exception {
   private final Phase phase;
   private final boolean connectionBroken;
 
-  /** Tests whether the handler's connection still works. */
+  /** Creates a failure in the handler, and tests whether the handler's connection still works. */
   HandlerFailure(Throwable cause, Connection connection) {
     super(cause);
     this.phase = Phase.HANDLER;
     this.connectionBroken = !isValid(connection);
   }
 
-  /** For the phases in which the connection is not available. */
+  /** Creates a failure in a phase in which the connection is not available. */
   HandlerFailure(Throwable cause, Phase phase) {
     super(cause);
     this.phase = phase;
@@ -69,12 +69,15 @@ final class HandlerFailure extends Exception {
     return phase == Phase.COMMIT;
   }
 
-  /** Part of its effect is stored, and a retry would repeat that part. */
+  /** Whether part of the handler's effect is stored, so that a retry would repeat that part. */
   boolean isPartlyCommitted() {
     return phase == Phase.PARTLY_COMMITTED;
   }
 
-  /** A failure to roll back to the handler's savepoint is added as a suppressed exception. */
+  /**
+   * Whether the handler has ended its transaction. One sign is a suppressed exception, which is
+   * added when the rollback to the handler's savepoint fails.
+   */
   boolean hasEndedTransaction() {
     return !connectionBroken
         && (reason() instanceof EndedTransactionException || getSuppressed().length > 0);

@@ -12,12 +12,15 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 /**
  * The CONSUMER span in which the handler gets one message, for any tracer.
  *
- * @param attributes each is a string or a long
+ * @param attributes the span's attributes, each a string or a long
  * @param continuesTrace false if it only links to the writer's trace
  */
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
-  /** Longer than tracing back ends wait for the rest of a trace before they sample it. */
+  /**
+   * The age from which a span only links to the writer's trace. It is longer than tracing back ends
+   * wait for the rest of a trace before they sample it.
+   */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 
   static HandlerSpan of(Received.WithMessage record) {
@@ -38,7 +41,7 @@ public record HandlerSpan(String name, Map<String, Object> attributes, boolean c
         System.currentTimeMillis() - written < MAX_TRACE_AGE.toMillis());
   }
 
-  /** Runs a handler in such spans of the Java agent. */
+  /** Wraps a handler so that each message is handled in such a span of the Java agent. */
   public static Settings.Handler around(MessageHandler handler, AgentSpans agent) {
     return (connection, records) -> {
       for (Received.WithMessage record : records) {

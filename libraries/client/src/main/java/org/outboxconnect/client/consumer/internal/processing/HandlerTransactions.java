@@ -59,7 +59,7 @@ final class HandlerTransactions {
             });
   }
 
-  /** For a {@link Body}; see {@link Effects#apply}. */
+  /** Records and applies messages inside a {@link Body}; see {@link Effects#apply}. */
   int apply(Connection connection, List<Received.WithMessage> records, Runnable beforeHandler)
       throws SQLException, HandlerFailure {
     return effects.apply(connection, records, beforeHandler);
@@ -160,7 +160,10 @@ final class HandlerTransactions {
     }
   }
 
-  /** Inserts and rolls back, because a query would not wait for a commit that is still running. */
+  /**
+   * Whether the inbox has all of these IDs. It inserts them and rolls back, because a query would
+   * not wait for a commit that is still running.
+   */
   private boolean isRecorded(List<UUID> ids) {
     try {
       return database.query(

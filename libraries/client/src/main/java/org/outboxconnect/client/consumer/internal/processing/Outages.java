@@ -40,7 +40,10 @@ final class Outages {
     this.settings = settings;
   }
 
-  /** Asks the application's policy. WAIT becomes RETRY once the outage has lasted too long. */
+  /**
+   * Returns the action that the application's policy chooses. WAIT becomes RETRY once the outage
+   * has lasted too long.
+   */
   FailureAction action(Received.WithMessage record, HandlerFailure failure) {
     FailureAction action;
     try {
@@ -83,7 +86,10 @@ final class Outages {
     return settings.backoff().after(failures);
   }
 
-  /** Asks for the end of the partition's log only during an outage. */
+  /**
+   * Records the end of the partition's log if it has an outage. Otherwise, {@code end} is not
+   * called.
+   */
   void noteLogEnd(TopicPartition partition, LongSupplier end) {
     outages.computeIfPresent(
         partition,

@@ -18,7 +18,7 @@ final class Pauses {
 
   private record Pause(long offset, long endNanos, boolean hasAttempts) {}
 
-  /** The record stays unfinished, and is polled again after the pause. */
+  /** Signals that the record stays unfinished, and is polled again after the pause. */
   static final class Postponed extends Stopped {
     private static final long serialVersionUID = 1L;
   }
@@ -35,7 +35,10 @@ final class Pauses {
     return new Postponed();
   }
 
-  /** Ends the pause of a partition whose first record this is. Returns whether it was postponed. */
+  /**
+   * Ends the pause of this record's partition, and returns whether this is the record that was
+   * postponed.
+   */
   boolean resume(Received first) {
     Pause pause = pauses.remove(first.partition());
     return pause != null && pause.offset == first.raw().offset();

@@ -33,7 +33,10 @@ final class RecordProcessor {
 
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
-  /** Pausing the partition and fetching its records again would cost the others more. */
+  /**
+   * The longest backoff that the worker sleeps through. For such a short one, pausing the partition
+   * and fetching its records again would delay the others more.
+   */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
   private final Settings settings;
@@ -269,7 +272,10 @@ final class RecordProcessor {
 
   private record Applied(int count, boolean isFinished) {}
 
-  /** Sends first: a crash then duplicates a dead letter, whereas the other order would lose it. */
+  /**
+   * Sends the dead letters, and then inserts their rows. A crash between the two duplicates a dead
+   * letter, whereas the other order would lose it.
+   */
   private void deadLetter(
       List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
     topic.send(letters);

@@ -39,7 +39,7 @@ public final class Redrive {
   private int applied;
   private int duplicates;
 
-  /** Does not connect yet. */
+  /** Prepares the redrive, without connecting. */
   public Redrive(Settings settings) {
     this(settings, new ConsumerDatabase(settings, new Stop()));
   }
@@ -51,7 +51,7 @@ public final class Redrive {
     unhandled = new Unhandled(settings);
   }
 
-  /** Reads the topic again for as long as that applies more records. */
+  /** Redrives all dead letters. It rereads the topic for as long as that applies more records. */
   public RedriveResult run() {
     try {
       return run(record -> true, () -> database.query(tables -> tables.parked().count()));
@@ -60,7 +60,7 @@ public final class Redrive {
     }
   }
 
-  /** Redrives the selected records, of which {@code remaining} counts those that have a row. */
+  /** Redrives the selected records. {@code remaining} returns how many of them still have a row. */
   RedriveResult run(Predicate<Received> selected, LongSupplier remaining) {
     long left = remaining.getAsLong();
     for (int before = -1; left > 0 && applied + duplicates > before; ) {
@@ -118,7 +118,7 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    // In its own transaction, because a query would start the snapshot of the handler.
+    // Check the row in a separate transaction, because a query would start the handler's snapshot.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -132,7 +132,7 @@ public final class Redrive {
               }
               return result;
             });
-    if (settings.context() != null) { // it may have selected another database
+    if (settings.context() != null) { // the context may select another database
       database.execute(tables -> deleteRow(tables, record));
     }
     rejected.forEach(unhandled::report);
@@ -146,7 +146,10 @@ public final class Redrive {
     }
   }
 
-  /** Empty if the record has no row, or has to wait for an earlier one of its key. */
+  /**
+   * Locks the record's row and returns its position. Empty if the record has no row, or has to wait
+   * for an earlier one of its key.
+   */
   private Optional<RecordPosition> lockIfNext(Tables tables, Received record) throws SQLException {
     Optional<RecordPosition> row = tables.parked().lock(record);
     if (row.isPresent()

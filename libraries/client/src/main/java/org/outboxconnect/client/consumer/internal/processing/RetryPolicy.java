@@ -9,7 +9,7 @@ import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.contract.internal.Backoff;
 
-/** Every decision to apply, retry or dead-letter. It has no state and no side effects. */
+/** Decides whether to apply, retry or dead-letter a record. It has no state and no side effects. */
 record RetryPolicy(int maxAttempts, Backoff backoff) {
 
   private static final String PROCESS_ENDED = "the process exited while handling the record";
@@ -72,8 +72,9 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * In an outage, connections break before the handler gets them. If a working one breaks every
-   * time, or a session limit is exceeded every time, the handler is the cause.
+   * Whether the connection broke in the handler, or the handler exceeded a session limit. If that
+   * happens every time, the handler is the cause: in an outage, connections break before the
+   * handler gets them.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler

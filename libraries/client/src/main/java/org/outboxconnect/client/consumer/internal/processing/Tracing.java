@@ -26,12 +26,15 @@ public final class Tracing {
 
   private final Supplier<OpenTelemetry> source;
 
-  /** The source is called once per transaction. */
+  /** Creates the tracing. The source is called once per transaction. */
   public Tracing(Supplier<OpenTelemetry> source) {
     this.source = source;
   }
 
-  /** Never calls {@code get()} first, which would make the application's {@code set()} fail. */
+  /**
+   * Uses {@code GlobalOpenTelemetry} once it is set. It never calls {@code get()} before that,
+   * which would make the application's {@code set()} fail.
+   */
   public static Tracing global() {
     try {
       var unused = GlobalOpenTelemetry.getOrNoop();
@@ -50,7 +53,10 @@ public final class Tracing {
     }
   }
 
-  /** Looks for a tracer once per transaction, and calls {@code otherwise} if there is none. */
+  /**
+   * Wraps the handler in spans. It looks for a tracer once per transaction, and calls {@code
+   * otherwise} if there is none.
+   */
   @SuppressWarnings("try") // the scope is only closed
   public Settings.Handler wrap(MessageHandler handler, Settings.Handler otherwise) {
     return (connection, records) -> {
@@ -65,7 +71,8 @@ public final class Tracing {
         Span span = Span.fromContext(context);
         try (Scope unused = context.makeCurrent()) {
           handler.handle(connection, record.message());
-        } catch (Throwable failure) { // only its type, because its message may quote the payload
+        } catch (Throwable failure) {
+          // Record only the failure's type, because its message may quote the payload.
           span.setStatus(StatusCode.ERROR).setAttribute("error.type", failure.getClass().getName());
           throw failure;
         } finally {

@@ -28,7 +28,7 @@ public final class Worker implements AutoCloseable {
   private final ExecutorService executor;
   private volatile @Nullable Thread thread;
 
-  /** The thread starts with the first batch. */
+  /** Creates the worker. Its thread starts with the first batch. */
   public Worker(Settings settings) {
     deadLetters = new DeadLetterTopic(settings, stop);
     database = new ConsumerDatabase(settings, stop);
@@ -68,7 +68,7 @@ public final class Worker implements AutoCloseable {
     stop.request();
   }
 
-  /** Cancels the handler's statement and interrupts it. */
+  /** Cancels the handler's statement and interrupts its thread. */
   public void interrupt() {
     database.cancel(); // first, or it could hit the cleanup that follows the interrupt
     Thread busy = thread;

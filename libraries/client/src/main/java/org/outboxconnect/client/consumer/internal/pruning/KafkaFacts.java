@@ -68,7 +68,7 @@ final class KafkaFacts {
     Map<TopicPartition, Long> young =
         offsets(partitions, OffsetSpec.forTimestamp(youngFrom.toEpochMilli()));
     Map<TopicPartition, Long> committed = committed(group);
-    // Last, so that nothing that was committed before is beyond the end.
+    // Read the end offsets last, so that no committed offset that was read above is beyond them.
     Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
     return partitions.stream()
         .map(

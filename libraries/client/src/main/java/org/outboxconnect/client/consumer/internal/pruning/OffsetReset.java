@@ -14,7 +14,10 @@ public record OffsetReset(boolean everything, Duration reach) {
 
   private static final String BY_DURATION = "by_duration:";
 
-  /** Throws {@link IllegalArgumentException} for a value that Kafka does not have. */
+  /**
+   * Parses the setting, and throws {@link IllegalArgumentException} for a value that Kafka does not
+   * know.
+   */
   public static OffsetReset parse(String text) {
     String lower = text.strip().toLowerCase(Locale.ROOT);
     return switch (lower) {

@@ -24,7 +24,10 @@ record PartitionOffsets(
     return reset.everything() ? start : end;
   }
 
-  /** Records are appended in the order of their offsets, so those after a young one are young. */
+  /**
+   * Whether the group would read a record before {@code firstYoung}. Records are appended in the
+   * order of their offsets, so all that follow a young one are young too.
+   */
   boolean isBehind(OffsetReset reset) {
     long position = position(reset);
     return position < end && (firstYoung.isEmpty() || position < firstYoung.getAsLong());

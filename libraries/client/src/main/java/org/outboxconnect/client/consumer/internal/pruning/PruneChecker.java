@@ -63,7 +63,8 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       List<PartitionOffsets> partitions = List.of();
       Optional<Duration> ahead = settings.ahead();
       if (ahead.isPresent() && !terms.covers(settings.life())) {
-        // A timestamp may lie that far after the append, and the clocks that far apart.
+        // A timestamp can be up to "ahead" later than the append, and the clocks can differ by the
+        // margin.
         Instant youngFrom = cutoff.plus(ahead.get()).plus(terms.margin());
         partitions = facts.partitions(source.group(), topic, youngFrom);
       }
@@ -84,7 +85,10 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
     }
   }
 
-  /** Reports only the exception's type, because its message may contain settings. */
+  /**
+   * Creates the reason for a failed request to Kafka. It names only the exception's type, because
+   * its message may contain settings.
+   */
   private static PruneReason unreadable(
       String consumer, String topic, String what, RuntimeException e) {
     Throwable cause = e.getCause() == null ? e : e.getCause();

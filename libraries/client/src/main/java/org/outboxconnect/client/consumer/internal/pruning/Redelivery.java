@@ -44,7 +44,9 @@ final class Redelivery {
     return redelivery.reasons;
   }
 
-  /** The records outlive their inbox rows, so everything depends on the offsets. */
+  /**
+   * Checks the group's offsets, on which everything depends when records outlive their inbox rows.
+   */
   private void checkOffsets() {
     Optional<Duration> ahead = topic.settings().ahead();
     if (ahead.isEmpty()) {

@@ -30,7 +30,7 @@ record TopicSettings(
     Optional<Duration> ahead,
     Duration checkInterval) {
 
-  // Before Kafka 3.6; it stood for both directions.
+  // The setting before Kafka 3.6, which limited timestamps in both the past and the future.
   private static final String OLD_AHEAD = "message.timestamp.difference.max.ms";
 
   static TopicSettings of(Map<String, String> settings, Duration checkInterval) {
@@ -71,7 +71,7 @@ record TopicSettings(
         : Optional.empty();
   }
 
-  /** For messages. */
+  /** Lists the settings, for messages. */
   String describe() {
     return "cleanup.policy=%s, retention.ms=%s, segment.ms=%d"
         .formatted(

@@ -24,6 +24,6 @@ public interface AttemptTable {
   /** Undoes {@link #start}. */
   void cancel(Received record, RetryState before) throws SQLException;
 
-  /** For the transaction that applies or dead-letters the records. */
+  /** Deletes the records' rows, in the transaction that applies or dead-letters them. */
   void delete(List<Received> records) throws SQLException;
 }

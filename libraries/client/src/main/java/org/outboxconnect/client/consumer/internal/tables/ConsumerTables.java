@@ -8,7 +8,10 @@ import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
 
-/** The only way to the rows of one consumer or redrive. Callers supply the transaction. */
+/**
+ * Gives access to the rows of one consumer or redrive, and is the only way to reach them. Callers
+ * supply the transaction.
+ */
 public final class ConsumerTables {
 
   private final ConsumerRows rows;

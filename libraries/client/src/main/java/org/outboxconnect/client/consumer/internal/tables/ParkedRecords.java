@@ -21,7 +21,7 @@ public final class ParkedRecords {
   private final Map<Key, List<RecordPosition>> byKey = new HashMap<>();
   private final List<DeadLetter> redelivered = new ArrayList<>();
 
-  /** Starts empty. */
+  /** Creates an empty set of dead letters. */
   public ParkedRecords(KeyPolicy policy) {
     this.policy = policy;
   }

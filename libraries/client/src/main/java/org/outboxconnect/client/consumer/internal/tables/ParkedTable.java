@@ -29,7 +29,9 @@ public abstract class ParkedTable {
     this.rows = rows;
   }
 
-  /** The reason is null if it only marks the first row of a key. */
+  /**
+   * A row of the table. The reason is null if the row was read only as the first one of its key.
+   */
   record Row(
       RecordPosition position,
       @Nullable String key,
@@ -42,7 +44,10 @@ public abstract class ParkedTable {
   abstract List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges)
       throws SQLException;
 
-  /** Moves the row at an offset, those after it, and those that were dead-lettered before it. */
+  /**
+   * Moves stale rows to negative offsets: the row at this position, those after it, and those that
+   * were dead-lettered before it.
+   */
   abstract void move(RecordPosition stale) throws SQLException;
 
   /**

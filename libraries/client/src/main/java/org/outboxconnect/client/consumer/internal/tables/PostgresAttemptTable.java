@@ -13,7 +13,8 @@ import org.outboxconnect.contract.internal.Queries;
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
-  // Must survive a crash of the process, not of the server, so the commit is asynchronous.
+  // Counts an attempt. That must survive a crash of the process, not of the server, so the commit
+  // is asynchronous.
   private static final String START =
       """
       WITH before AS (
@@ -37,7 +38,7 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
         SET error = excluded.error, last_at = excluded.last_at
       RETURNING attempts""";
 
-  // A single attempt leaves no row.
+  // Takes back one attempt, and deletes the row if that was the only one.
   private static final String CANCEL =
       """
       WITH single AS (
@@ -46,7 +47,7 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
       UPDATE inbox_attempt SET attempts = attempts - 1, error = ?
       WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1""";
 
-  // Also the rows of other messages that once had this offset.
+  // Deletes the record's row, and the rows of other messages that once had this offset.
   private static final String DELETE =
       """
       DELETE FROM inbox_attempt

@@ -51,7 +51,10 @@ final class PostgresParkedTable extends ParkedTable {
       firsts AS (SELECT * FROM steps WHERE partition >= 0)
       """;
 
-  /** OFFSET forces a primary key lookup per range; a join would read whole partitions. */
+  /**
+   * Finds the first row of each key, and all rows in the batch's ranges. OFFSET forces a primary
+   * key lookup per range; a join would read whole partitions.
+   */
   private static final String FIND =
       WITH_FIRSTS
           + """
@@ -78,8 +81,9 @@ final class PostgresParkedTable extends ParkedTable {
       " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
 
   /**
-   * Matches the message ID too, because a recreated topic has other records at the same offsets.
-   * The row may have moved to any generation, see {@link MovedOffsets}.
+   * Locks a record's row. It matches the message ID too, because a recreated topic has other
+   * records at the same offsets. The row may have moved to any generation; see {@link
+   * MovedOffsets}.
    */
   private static final String LOCK =
       """
@@ -99,7 +103,10 @@ final class PostgresParkedTable extends ParkedTable {
       LIMIT 1"""
           .formatted(MovedOffsets.FIRST_GENERATION, MovedOffsets.GENERATION);
 
-  /** A key can be in two partitions after partitions were added to the topic. */
+  /**
+   * Finds out whether a key has an earlier row. It also searches other partitions, because a key
+   * can be in two after partitions were added to the topic.
+   */
   private static final String EARLIER =
       WITH_FIRSTS
           + """

@@ -44,7 +44,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         EXISTS (SELECT FROM inbox_parked)
       FROM previous""";
 
-  // Always writes, so the commit flushes the WAL even if every record was a duplicate.
+  // Advances the partitions. It always writes, so the commit flushes the WAL even if every record
+  // was a duplicate.
   private static final String FINISH =
       """
       UPDATE inbox_progress AS known
@@ -67,7 +68,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
   private static final String REACHED =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
 
-  // At SERIALIZABLE, reading the table would make the transactions of all partitions conflict.
+  // Finds this run's row of a partition, except at SERIALIZABLE. There, reading the table would
+  // make the transactions of all partitions conflict.
   private static final String OWN =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";
 

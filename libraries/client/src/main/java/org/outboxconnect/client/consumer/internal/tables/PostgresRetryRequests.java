@@ -28,7 +28,10 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
           + " RETURNING topic, partition, record_offset & (%d - 1), message_id"
               .formatted(MovedOffsets.GENERATION);
 
-  /** Only later rows, or the rounds for a long key that fails again would request each other. */
+  /**
+   * Requests the rows that wait behind a claimed row of their key. It takes only later rows.
+   * Otherwise, if a key with many rows fails again, its rounds would keep requesting each other.
+   */
   private static final String REQUEST_WAITING =
       """
       UPDATE inbox_parked AS later SET retry = 'requested'
@@ -46,7 +49,8 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
       "UPDATE inbox_parked SET retry = ?" + WHERE_OWN + "'running'";
 
   /**
-   * An unreadable record would fail again, and one that has crashed a process could do so again.
+   * Requests every row that failed or waits. It omits unreadable records, which would fail again,
+   * and those that have crashed a process, which could do so again.
    */
   private static final String REQUEST =
       "UPDATE inbox_parked SET retry = 'requested' WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[]))"
@@ -58,7 +62,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
     if (!sql.exists(HAS_COLUMN)) {
       return Set.of(); // inbox schema V5
     }
-    finish(partitions); // what a crash has left
+    finish(partitions); // releases the claims that a crash has left
     if (all) {
       sql.update(REQUEST, own(partitions));
     }

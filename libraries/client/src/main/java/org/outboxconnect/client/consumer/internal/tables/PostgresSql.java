@@ -69,7 +69,10 @@ record PostgresSql(Connection connection, InboxSchema schema) {
     }
   }
 
-  /** Returns the index of the next placeholder. */
+  /**
+   * Binds the parameters from index {@code first} on, and returns the index of the next
+   * placeholder.
+   */
   private static int bind(PreparedStatement statement, int first, List<?> parameters)
       throws SQLException {
     int index = first;

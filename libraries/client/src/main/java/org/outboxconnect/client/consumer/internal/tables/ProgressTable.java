@@ -41,7 +41,7 @@ public interface ProgressTable {
     }
   }
 
-  /** Identifies a message in a row. */
+  /** Returns a 64-bit digest of the message's ID, which identifies it in a row; 0 without an ID. */
   static long fingerprint(Received record) {
     UUID id = record.messageId();
     return id == null ? 0 : id.getMostSignificantBits() ^ id.getLeastSignificantBits();

@@ -9,7 +9,10 @@ import org.outboxconnect.client.consumer.internal.Identity;
 /** Column {@code inbox_parked.retry}, through which operators request a redrive. */
 public interface RetryRequests {
 
-  /** Bounds the memory of one round, and how long it delays new records. */
+  /**
+   * The most records that one round claims. This bounds its memory, and how long it delays new
+   * records.
+   */
   int MAX_CLAIMED = 10_000;
 
   /**

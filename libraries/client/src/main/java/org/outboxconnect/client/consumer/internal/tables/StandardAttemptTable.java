@@ -44,13 +44,16 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
     for (Received record : records) {
       String from = " FROM " + rows.table("attempt") + RECORD;
       List<?> key = rows.key(record.position());
-      if (sql.number("SELECT attempts" + from, key).isPresent()) { // or it locks the gap
+      if (sql.number("SELECT attempts" + from, key).isPresent()) { // a blind DELETE locks a gap
         sql.update("DELETE" + from, key);
       }
     }
   }
 
-  /** A recreated topic has other messages at the same offsets. */
+  /**
+   * Reads the record's state. It matches the message ID too, because a recreated topic has other
+   * messages at the same offsets.
+   */
   private Optional<RetryState> read(Received record) throws SQLException {
     return sql
         .query(
@@ -65,7 +68,10 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
         .findFirst();
   }
 
-  /** The insert comes first, because changing a missing row would take a gap lock. */
+  /**
+   * Inserts or updates the record's row. The insert comes first, because updating a missing row
+   * would take a gap lock.
+   */
   private void write(Received record, RetryState state) throws SQLException {
     List<?> values =
         Arrays.<@Nullable Object>asList(

@@ -30,7 +30,7 @@ final class StandardParkedTable extends ParkedTable {
     this.sql = sql;
   }
 
-  /** Stands for the key in the index, which has no room for a long one. */
+  /** Returns the hash that represents a key in the index, which has no room for a long key. */
   private static String hash(String key) {
     return Hex.sha256(key.getBytes(StandardCharsets.UTF_8));
   }
@@ -134,7 +134,8 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   /**
-   * Matches the message ID too, because a recreated topic has other records at the same offsets.
+   * Locks the record's row. It matches the message ID too, because a recreated topic has other
+   * records at the same offsets.
    */
   @Override
   public Optional<RecordPosition> lock(Received record) throws SQLException {
@@ -156,7 +157,10 @@ final class StandardParkedTable extends ParkedTable {
         .findFirst();
   }
 
-  /** A key can be in two partitions after partitions were added to the topic. */
+  /**
+   * Whether the record's key has an earlier row. It also searches other partitions, because a key
+   * can be in two after partitions were added to the topic.
+   */
   @Override
   public boolean hasEarlier(Received record, RecordPosition row) throws SQLException {
     for (Row first : firsts(List.of(record))) {

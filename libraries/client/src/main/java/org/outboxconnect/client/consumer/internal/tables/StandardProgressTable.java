@@ -27,8 +27,9 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * If the batch overlaps an interrupted one, {@code inbox_attempt} tracks what is in flight
-   * instead: the interrupted partitions keep their rows, and the others get an empty range.
+   * Marks the batch as in flight, and returns the previous state. If the batch overlaps an
+   * interrupted one, {@code inbox_attempt} tracks what is in flight instead: the interrupted
+   * partitions keep their rows, and the others get an empty range.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
@@ -112,7 +113,8 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // A driver may not count a row that already has these values.
+      // If nothing was updated, look for the row: a driver may not count one that already has these
+      // values.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"
                       .formatted(
@@ -158,7 +160,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
     }
   }
 
-  /** So that two instances lock rows in the same order. */
+  /** Sorts the partitions, so that two instances lock rows in the same order. */
   private static List<TopicPartition> sorted(Set<TopicPartition> partitions) {
     return partitions.stream()
         .sorted(

@@ -21,9 +21,10 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   @Override
   public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
-    finish(partitions); // what a crash has left
-    if (all) { // an unreadable record would fail again, and one that has crashed a process could do
-      // so again
+    finish(partitions); // releases the claims that a crash has left
+    if (all) {
+      // Omit unreadable records, which would fail again, and those that have crashed a process,
+      // which could do so again.
       change(partitions, "retry IS NULL AND reason IN ('failed', 'waits')", "requested");
     }
     Set<Identity> claimed = claimUpTo(MAX_CLAIMED, partitions);
@@ -36,7 +37,10 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
     return claimed;
   }
 
-  /** Only later rows, or the rounds for a long key that fails again would request each other. */
+  /**
+   * Requests the rows that wait behind a claimed row of their key. It takes only later rows.
+   * Otherwise, if a key with many rows fails again, its rounds would keep requesting each other.
+   */
   private void requestWaiting(Collection<TopicPartition> partitions) throws SQLException {
     for (List<Object> first :
         sql.query(
