@@ -65,7 +65,7 @@ public final class IsOutboxInsert<R extends ConnectRecord<R>> implements Predica
   }
 
   /**
-   * Tells whether the record adds a row to an outbox.
+   * Returns whether the record adds a row to an outbox.
    *
    * @throws DataException if it is a change of another table, with its name
    */

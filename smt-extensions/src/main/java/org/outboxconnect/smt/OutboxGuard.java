@@ -219,10 +219,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Recognizes a heartbeat of Debezium's class that has started without an offset, and has read
-   * nothing from the slot so far. Its offset has the end of the WAL instead of the slot's position.
-   * If Connect stored that, the next task would start there. Connect stores no offset for a record
-   * that an SMT drops.
+   * Recognizes a heartbeat of Debezium's {@code PostgresConnector} that has started without an
+   * offset, and has read nothing from the slot so far. Its offset has the end of the WAL instead of
+   * the slot's position. If Connect stored that, the next task would start there. Connect stores no
+   * offset for a record that an SMT drops.
    */
   private boolean isHeartbeatBeforeFirstRead(R record) {
     if (!(record instanceof SourceRecord source)
@@ -237,7 +237,11 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
             .noneMatch(offset::containsKey);
   }
 
-  /** Connect's validation does not show an SMT its connector. Ours adds a key to each offset. */
+  /**
+   * Whether the record comes from Debezium's {@code PostgresConnector}. Connect's validation does
+   * not show an SMT its connector, so this reads the offset, to which {@code OutboxCdcSource} adds
+   * a key.
+   */
   private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
         && source.sourceOffset() != null
@@ -256,8 +260,9 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * {@code OutboxMessage} converts every valid message to a row before this SMT. A valid message
-   * that arrives here was not read by it, which is not the message's fault.
+   * Quarantines a message that has an outbox prefix, or fails the task. {@code OutboxMessage}
+   * converts every valid message to a row before this SMT. A valid message that arrives here was
+   * not read by it, which is not the message's fault, so it always fails the task.
    */
   private R rejectMessage(R record, LogicalMessage message) {
     if (message.row().isPresent()) {

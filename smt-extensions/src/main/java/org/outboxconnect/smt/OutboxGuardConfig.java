@@ -96,7 +96,7 @@ final class OutboxGuardConfig extends AbstractConfig {
     return getString(POLICY_CONFIG).equals(PARK);
   }
 
-  /** Empty if a violation fails the task. */
+  /** The builder of quarantine records; empty unless the policy is {@code quarantine}. */
   Optional<Quarantine> quarantine() {
     return getString(POLICY_CONFIG).equals(QUARANTINE)
         ? Optional.of(new Quarantine(getString(QUARANTINE_CONFIG), RuleSettings.maxBytes(this)))

@@ -197,7 +197,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   @Override
   public void close() {}
 
-  /** What the metrics show. */
+  /** The counters behind this SMT's metrics. */
   private static final class Counters {
     final PluginCounters all = new PluginCounters();
     final ProbeFilter probes = new ProbeFilter(all);

@@ -106,10 +106,11 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns the change that stands for an event, and the given record for all others.
+   * Returns the insert's change record for a message that holds an event, and any other record
+   * unchanged.
    *
-   * @throws DataException if the connector hands messages over as text; no content of a message
-   *     ever leads to an exception
+   * @throws DataException if the connector delivers a message's content as text; no content of a
+   *     message ever leads to an exception
    */
   @Override
   public R apply(R record) {

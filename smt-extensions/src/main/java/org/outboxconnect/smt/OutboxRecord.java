@@ -50,7 +50,10 @@ public final class OutboxRecord<R extends ConnectRecord<R>>
     UnknownKeys.refuse("OutboxRecord", CONFIG_DEF, settings);
   }
 
-  /** A malformed envelope passes, and the converter rejects it. */
+  /**
+   * Routes a record that has an envelope to its explicit topic. A record with a malformed envelope
+   * passes unchanged, and the converter rejects it.
+   */
   @Override
   public R apply(R record) {
     Envelope envelope =

@@ -35,13 +35,16 @@ final class FlatRecord {
   private static final String GIVEN = "given";
   private static final int LONGEST_COLUMN = 16 * 1024;
 
-  /** What the task adds for the SMTs. */
+  /** The internal headers that the task adds for the SMTs, which are not copied. */
   private static final Set<String> NOTES =
       Set.of(PayloadFormat.MARKER, CloudEvents.SOURCE, SendTimes.EXPIRY_NOTE);
 
-  private final Map<String, String> pieces = new LinkedHashMap<>(); // may be left out
-  private final Map<String, byte[]> originals = new HashMap<>(); // where it isn't the text's UTF-8
-  private final Headers kept = new ConnectHeaders(); // never left out: short, or made here
+  // The values that may be left out, by name.
+  private final Map<String, String> pieces = new LinkedHashMap<>();
+  // The original bytes of each piece whose content is not the UTF-8 of its text.
+  private final Map<String, byte[]> originals = new HashMap<>();
+  // The headers that are never left out: they are short, or created here.
+  private final Headers kept = new ConnectHeaders();
   private Headers given = new ConnectHeaders();
   private PayloadFormat format = PayloadFormat.JSON;
   private boolean isIncomplete;
@@ -55,7 +58,7 @@ final class FlatRecord {
     }
   }
 
-  /** Adds what a column holds; nothing for null. */
+  /** Adds a column's value, unless it is null. */
   void piece(String name, @Nullable String text) {
     if (text != null) {
       pieces.put(name, text);
@@ -87,9 +90,10 @@ final class FlatRecord {
   }
 
   /**
-   * Makes the record; partition and key decide nothing that the given one had decided.
+   * Builds the record that replaces the given one, whose key and partition it does not keep.
    *
-   * @param maxBytes of key, value and headers, at least {@link RuleSettings#LEAST_BYTES}
+   * @param maxBytes the limit for key, value and headers together, at least {@link
+   *     RuleSettings#LEAST_BYTES}
    */
   <R extends ConnectRecord<R>> R replacing(R record, String topic, int maxBytes) {
     for (String name : List.copyOf(pieces.keySet())) {

@@ -49,7 +49,7 @@ public final class GuardCounters {
     all.showIn(metrics);
   }
 
-  /** Counts the probes that it recognizes. */
+  /** The filter that recognizes and counts probes. */
   public ProbeFilter probes() {
     return probes;
   }

@@ -14,7 +14,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  * which any string converter can write, with all columns of the row and the reason. Immutable.
  *
  * @param topic the quarantine topic
- * @param maxBytes of such a record's key, value and headers together
+ * @param maxBytes the limit for such a record's key, value and headers together
  */
 public record Quarantine(String topic, int maxBytes) {
 

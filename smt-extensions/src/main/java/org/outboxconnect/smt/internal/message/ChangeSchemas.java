@@ -15,7 +15,7 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
   private static final Schema HEADERS = json().defaultValue("{}").build();
 
   /**
-   * Makes the schemas.
+   * Creates the schemas.
    *
    * @param message schema of a logical message, which has parts in common with a change event
    * @param topic raw topic of the table
@@ -64,7 +64,10 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
     return new Struct(key).put("id", event.id());
   }
 
-  /** The change without what only the message knows: source, transaction and time. */
+  /**
+   * Builds the insert's change event without source, transaction and time, which come from the
+   * message.
+   */
   Struct insertOf(MessageRow event, Struct emptyRow) {
     Struct after =
         emptyRow

@@ -2,10 +2,13 @@ package org.outboxconnect.smt.internal.message;
 
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** The change for a message that the task has already parsed. {@code OutboxMessage} counts it. */
+/**
+ * The change record for a message that the task has already parsed. {@code OutboxMessage} counts it
+ * as converted.
+ */
 public final class ConvertedMessage extends SourceRecord {
 
-  /** Has the same content as the change. */
+  /** Creates a record with the same content as the change. */
   public ConvertedMessage(SourceRecord change) {
     super(
         change.sourcePartition(),

@@ -26,21 +26,25 @@ public final class MessageChanges {
 
   private final Function<Schema, Struct> structs;
 
-  /** Makes changes of plain structs. */
+  /** Creates a builder whose changes consist of plain structs. */
   public MessageChanges() {
     this(Struct::new);
   }
 
-  /** The function makes the structs that are put into a change, which validates each of them. */
+  /**
+   * Creates a builder that gets the structs inside a change from this function. The change
+   * validates each struct that is put into it.
+   */
   public MessageChanges(Function<Schema, Struct> structs) {
     this.structs = structs;
   }
 
   /**
-   * The change that stands for the message, as a new record with the same headers, offset and time.
+   * Returns the change record for the message: a new record with the same headers, offset and time.
    *
    * @param message what {@link LogicalMessage#forOutbox} found in the record
-   * @param event what {@link LogicalMessage#row} said, so its outbox has a name
+   * @param event the result of {@link LogicalMessage#row}, which implies that the message names an
+   *     outbox
    */
   public <R extends ConnectRecord<R>> R changeOf(
       R record, LogicalMessage message, MessageRow event) {

@@ -33,7 +33,8 @@ public final class PayloadMarker {
   }
 
   /**
-   * Also notes the headers of a producer's record, which Connect's header converter would alter.
+   * Notes the format, and also the headers of a producer's record, which Connect's header converter
+   * would alter.
    */
   public static void addTo(
       Headers headers, PayloadFormat format, Envelope.@Nullable Original original) {

@@ -16,7 +16,10 @@ import org.apache.kafka.common.metrics.PluginMetrics;
  */
 public final class PluginCounters {
 
-  /** Allows for many failed starts while a setting is being corrected, but is still bounded. */
+  /**
+   * Limits the tag {@code start}. It allows for many failed starts while a setting is being
+   * corrected.
+   */
   private static final int MOST_STARTS = 1_000;
 
   private record Name(String name, String description, Map<String, String> tags) {}
@@ -27,7 +30,7 @@ public final class PluginCounters {
    * Declares a counter.
    *
    * @param name lower case with dashes, ending in {@code -total}
-   * @param description what one more means, and what to do about it if anything
+   * @param description what an increment means, and what to do about it if anything
    */
   public LongAdder counter(String name, String description) {
     return counter(name, description, Map.of());

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The version that our plugins report to Connect. It comes from a resource that the build fills in;
- * a jar without it doesn't report a guess but fails, and the build's tests with it.
+ * without that resource, this fails instead of guessing, and so do the build's tests.
  */
 public final class PluginVersion {
 

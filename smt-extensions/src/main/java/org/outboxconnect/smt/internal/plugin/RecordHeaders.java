@@ -29,8 +29,8 @@ public record RecordHeaders(Headers headers) implements PriorHeaders {
   }
 
   /**
-   * A copy with the set in place of the headers that it replaces. Adding alone would leave two
-   * values when a record is applied again.
+   * Returns a copy of the headers with the set added, and without those that it replaces. Only
+   * adding would leave two values when the SMT is applied to a record again.
    */
   public Headers with(HeaderSet set) {
     Headers result = new ConnectHeaders();

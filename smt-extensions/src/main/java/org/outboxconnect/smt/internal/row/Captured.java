@@ -4,7 +4,8 @@ package org.outboxconnect.smt.internal.row;
 public sealed interface Captured {
 
   /**
-   * No captured change of a table: heartbeat, tombstone, logical message, metadata and the like.
+   * A record that is not a change of a table, such as a heartbeat, tombstone, logical decoding
+   * message or metadata.
    */
   enum NoChange implements Captured {
     INSTANCE
@@ -21,7 +22,7 @@ public sealed interface Captured {
   /**
    * A row that was added.
    *
-   * @param row what stands in it
+   * @param row the row's values
    */
   record Insert(CapturedRow row) implements Captured {}
 }

@@ -106,7 +106,8 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Returns "unknown" if the column is missing, and "illegible" if the ID is long or unprintable.
+   * Returns the event's ID for messages: "unknown" if the column is missing, and "illegible" if the
+   * ID is long or unprintable.
    */
   @Override
   public String id() {
@@ -118,7 +119,10 @@ public final class CapturedRow implements OutboxRow {
     return isLegible(id) ? id : "illegible";
   }
 
-  /** Printable, and short: what a table without our constraints holds must not flood a log. */
+  /**
+   * Whether the ID is short and printable. The IDs of a table without our constraints must not
+   * flood a log.
+   */
   private static boolean isLegible(String id) {
     return id.length() <= LONGEST_ID && id.chars().allMatch(c -> c > ' ' && c <= '~');
   }
@@ -129,17 +133,17 @@ public final class CapturedRow implements OutboxRow {
     return topic;
   }
 
-  /** The schema that the table is in; null if the change doesn't say. */
+  /** The table's schema; null if the change event does not have it. */
   public @Nullable String tableSchema() {
     return table.sourceOf(change, "schema");
   }
 
-  /** The table; null if the change doesn't say. */
+  /** The table's name; null if the change event does not have it. */
   public @Nullable String tableName() {
     return table.sourceOf(change, "table");
   }
 
-  /** The position in the WAL; null if the change doesn't say. */
+  /** The change's LSN; null if the change event does not have it. */
   public @Nullable String logSequenceNumber() {
     return table.sourceOf(change, "lsn");
   }

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.row.Column;
 
 /**
- * Where the parts of a row lie in the change events of one captured table, an outbox or not.
- * Debezium's classes can't be seen from another plugin folder, so its envelope is known by name and
- * fields.
+ * Locates the parts of a row in the change events of one captured table, which need not be an
+ * outbox. Debezium's classes are not visible from another plugin folder, so its envelope is
+ * recognized by its name and fields.
  */
 final class CapturedTable {
 
@@ -49,7 +49,9 @@ final class CapturedTable {
     }
   }
 
-  /** Empty unless the schema is a change event's. */
+  /**
+   * Returns the table that this schema describes; empty unless it is the schema of a change event.
+   */
   static Optional<CapturedTable> of(Schema schema) {
     if (schema.name() == null || !schema.name().endsWith(ENVELOPE_SUFFIX)) {
       return Optional.empty();
@@ -67,7 +69,7 @@ final class CapturedTable {
         && SIGNATURE.stream().allMatch(column -> row.field(column) != null);
   }
 
-  /** Whether its rows have what makes an outbox. */
+  /** Whether the table has the two columns that identify an outbox. */
   boolean isOutbox() {
     return outbox;
   }
@@ -82,7 +84,10 @@ final class CapturedTable {
     return change.get(after) instanceof Struct row ? row : null;
   }
 
-  /** A field of where the change comes from, as text: schema, table, lsn; null if there is none. */
+  /**
+   * A field of the change's {@code source} as text, such as schema, table or lsn; null if it is
+   * missing.
+   */
   @Nullable String sourceOf(Struct change, String name) {
     if (source == null
         || !(change.get(source) instanceof Struct origin)
@@ -98,7 +103,10 @@ final class CapturedTable {
     return sourceOf(change, "schema") + "." + sourceOf(change, "table");
   }
 
-  /** A captured change that no outbox can have, for a message: names columns, never content. */
+  /**
+   * Creates the error for a change that cannot come from an outbox. It names the columns, never
+   * their content.
+   */
   DataException foreign(Struct change) {
     List<String> columns =
         after.schema().type() == Schema.Type.STRUCT
@@ -112,7 +120,7 @@ final class CapturedTable {
                 nameIn(change), operationOf(change), sourceOf(change, "lsn"), SIGNATURE, columns));
   }
 
-  /** Null if the table, or the publication, lacks the column. */
+  /** The column's field; null if the table, or the publication, lacks the column. */
   @Nullable Field column(Column column) {
     return columns.get(column);
   }

@@ -25,7 +25,10 @@ public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String 
     CURRENT.set(host);
   }
 
-  /** One that does nothing, unless the current thread is such a task's. */
+  /**
+   * Returns the current thread's host, or one that does nothing if this is not the thread of such a
+   * task.
+   */
   public static GuardHost current() {
     GuardHost host = CURRENT.get();
     return host == null ? NONE : host;

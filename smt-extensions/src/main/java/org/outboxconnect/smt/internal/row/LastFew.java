@@ -12,13 +12,16 @@ import java.util.function.IntFunction;
  */
 public final class LastFew<E> {
 
-  /** More than a connector ever has in use: a table or two, each with one schema at a time. */
+  /**
+   * The most entries. It is more than a connector ever has in use: a table or two, each with one
+   * schema at a time.
+   */
   public static final int CAPACITY = 16;
 
   private final IntFunction<E[]> array;
   private volatile E[] entries; // never changed in place
 
-  /** Holds nothing yet; the argument makes an array, as {@code Known[]::new}. */
+  /** Creates an empty cache. The argument creates an array, as {@code Known[]::new} does. */
   public LastFew(IntFunction<E[]> array) {
     this.array = array;
     this.entries = array.apply(0);

@@ -17,7 +17,7 @@ public final class Misplacement {
   private final Logger log;
   private final AtomicBoolean warned = new AtomicBoolean();
 
-  /** Logs in the name of the plugin. */
+  /** Takes the plugin's logger, so that the warning appears under the plugin's name. */
   public Misplacement(Logger log) {
     this.log = log;
   }

@@ -21,7 +21,10 @@ public final class OutboxTables {
 
   private final LastFew<Known> known = new LastFew<>(Known[]::new);
 
-  /** Empty for anything that is not an insert into an outbox table, whatever its topic. */
+  /**
+   * Returns the row that a record inserts into an outbox table, whatever its topic; empty for any
+   * other record.
+   */
   public Optional<CapturedRow> insertedBy(ConnectRecord<?> record) {
     if (!(record.value() instanceof Struct change)) {
       return Optional.empty(); // tombstone, or a record without schema
@@ -66,9 +69,9 @@ public final class OutboxTables {
   }
 
   /**
-   * A snapshot read ({@code r}) counts as an insert: the snapshot was requested, and EventRouter
-   * routes it like an insert. If ignored, it would end up on the raw topic, where no event consumer
-   * sees it. Consumers detect duplicates by their ID.
+   * Whether the operation adds a row. A snapshot read ({@code r}) counts as an insert: the snapshot
+   * was requested, and EventRouter routes it like an insert. If ignored, it would end up on the raw
+   * topic, where no event consumer sees it. Consumers detect duplicates by their ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

@@ -16,7 +16,7 @@ public final class ProbeFilter {
 
   private final LongAdder dropped;
 
-  /** Declares its counter. */
+  /** Creates the filter, and declares its counter. */
   public ProbeFilter(PluginCounters counters) {
     dropped =
         counters.counter("probes-dropped-total", "Probes of OutboxCdcSource that were dropped");
@@ -32,7 +32,10 @@ public final class ProbeFilter {
     return true;
   }
 
-  /** Events of earlier releases may have the two types, so the other columns must match too. */
+  /**
+   * Whether the row is a probe. Events of earlier releases may have the same aggregate type and
+   * event type, so the payload and the aggregate ID must match too.
+   */
   private static boolean isProbe(CapturedRow row) {
     return "outbox-probe".equals(row.textIfAny(Column.AGGREGATE_TYPE))
         && "org.outboxconnect.Probe".equals(row.textIfAny(Column.EVENT_TYPE))

@@ -1,4 +1,4 @@
-/** What an outbox row is among the records of a connector, and where its columns lie. */
+/** Recognizes outbox rows among the records of a connector, and reads their columns. */
 @NullMarked
 package org.outboxconnect.smt.internal.row;
 

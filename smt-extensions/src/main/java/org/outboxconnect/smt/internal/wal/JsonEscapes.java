@@ -1,9 +1,9 @@
 package org.outboxconnect.smt.internal.wal;
 
 /**
- * The escapes of a JSON text. JSON allows some that stand for no character: an unpaired surrogate,
- * which becomes a question mark when encoded for Kafka, and {@code U+0000}, which PostgreSQL cannot
- * store in text.
+ * Checks the escapes of a JSON text. JSON allows some that stand for no character: an unpaired
+ * surrogate, which becomes a question mark when encoded for Kafka, and {@code U+0000}, which
+ * PostgreSQL cannot store in text.
  */
 final class JsonEscapes {
 
@@ -12,7 +12,7 @@ final class JsonEscapes {
   private JsonEscapes() {}
 
   /**
-   * Tells whether jsonb could hold all of them.
+   * Whether jsonb could store every escape in the text.
    *
    * @param json valid JSON that came from UTF-8, so that all surrogates in it are escaped
    */
@@ -31,7 +31,10 @@ final class JsonEscapes {
     return true;
   }
 
-  /** How long the escapes of one character are; 0 if they stand for none. */
+  /**
+   * Returns the length of the Unicode escape at this index, or of the pair that begins there; 0 for
+   * NUL or an unpaired surrogate.
+   */
   private static int lengthOfCharacter(String json, int at) {
     char first = unit(json, at);
     if (!Character.isSurrogate(first)) {

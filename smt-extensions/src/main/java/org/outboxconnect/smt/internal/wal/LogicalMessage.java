@@ -36,8 +36,8 @@ public final class LogicalMessage {
   }
 
   /**
-   * Empty for a record that is not a Debezium logical decoding message, and for a message with
-   * another prefix, including the heartbeat.
+   * Returns the message that a record holds. Empty for a record that is not a Debezium logical
+   * decoding message, and for a message with another prefix, including the heartbeat.
    */
   public static Optional<LogicalMessage> forOutbox(ConnectRecord<?> record) {
     if (record.value() instanceof Struct change
@@ -74,12 +74,15 @@ public final class LogicalMessage {
     return Optional.ofNullable(table);
   }
 
-  /** What Debezium says of the message: when, where from. */
+  /** The value of Debezium's record, which has the message's time and source. */
   public Struct change() {
     return change;
   }
 
-  /** Where it comes from: connector, database, transaction, position; no table. */
+  /**
+   * Debezium's {@code source} of the message: connector, database, transaction and LSN, but no
+   * table.
+   */
   public Struct source() {
     return source;
   }
@@ -99,10 +102,10 @@ public final class LogicalMessage {
   }
 
   /**
-   * A copy of the content as it was written: any bytes, also none.
+   * A copy of the content as it was written, which can be any bytes, or empty.
    *
-   * @throws DataException if Debezium hands it over as text: no fault of the message, the connector
-   *     was configured so
+   * @throws DataException if Debezium delivers it as text, which is caused by the connector's
+   *     settings and not by the message
    */
   public byte[] content() {
     ByteBuffer buffer = buffer();

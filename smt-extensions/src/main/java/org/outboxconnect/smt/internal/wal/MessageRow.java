@@ -8,7 +8,7 @@ import org.outboxconnect.records.internal.header.JsonSyntaxException;
 /**
  * The columns of one event as {@code outbox_emit} writes them into a message: one JSON object with
  * these six members in this order, nothing between them, and jsonb's own text as the last two.
- * Headers and payload are cut out and never rendered again.
+ * Headers and payload are copied verbatim, never reformatted.
  *
  * <p>Nothing else is accepted as an event: no other order, no whitespace between members, no extra
  * or missing member, no byte before or after. A text that differs was not written by {@code
@@ -31,13 +31,13 @@ public record MessageRow(
     String payload) {
 
   /**
-   * PostgreSQL's jsonb parser is recursive. It runs out of stack before 20,000 levels by default,
-   * and before 76,000 at the highest setting for a process with 8 MB of stack. Deeper text cannot
-   * have been jsonb, and breaks consumers' parsers.
+   * The deepest nesting that is accepted. PostgreSQL's jsonb parser is recursive. It runs out of
+   * stack before 20,000 levels by default, and before 76,000 at the highest setting for a process
+   * with 8 MB of stack. Deeper text cannot have been jsonb, and breaks consumers' parsers.
    */
   static final int MAX_DEPTH = 80_000;
 
-  /** Empty if the text is not an event in this form; never throws. */
+  /** Parses a message's content. Empty if the text is not an event in this form; never throws. */
   static Optional<MessageRow> read(String text) {
     try {
       MessageRow row = cut(text);
@@ -66,7 +66,10 @@ public record MessageRow(
     return new MessageRow(id, aggregateType, aggregateId, eventType, headers, payload);
   }
 
-  /** What the types of the table's columns and its constraint on headers say. */
+  /**
+   * Whether the ID is a UUID and the headers are an object, as the table's column type and
+   * constraint require.
+   */
   private boolean isComplete() {
     return isUuid(id) && headers.charAt(0) == '{';
   }

@@ -17,14 +17,16 @@ public record MessageTable(String schema, String table) {
   /** PostgreSQL's identifiers have at most 63 bytes, so at most as many characters. */
   private static final int MAX_LENGTH = 63;
 
-  /** Tells whether it is ours; in any case, because Debezium's lists of prefixes ignore case. */
+  /**
+   * Whether a prefix addresses an outbox. This ignores case, as Debezium's lists of prefixes do.
+   */
   public static boolean isMeantBy(String prefix) {
     return OutboxChanges.isMeantForOutbox(prefix);
   }
 
   /**
-   * Empty unless the prefix has exactly the form {@code outbox.<schema>.<table>} with names that
-   * can be those of a schema and a table. Of several dots the first counts.
+   * Parses a prefix. Empty unless it has exactly the form {@code outbox.<schema>.<table>} with
+   * valid names. If the names contain several dots, the first one ends the schema.
    */
   static Optional<MessageTable> of(String prefix) {
     int dot = prefix.indexOf('.', PREFIX.length());

@@ -30,7 +30,7 @@ final class PrintableText {
     return printable.toString();
   }
 
-  /** Tells whether all of the text prints. */
+  /** Whether every character of the text is printable. */
   static boolean isPrintable(String text) {
     for (int at = 0; at < text.length(); ) { // no stream: this runs for every message
       int codePoint = text.codePointAt(at);
