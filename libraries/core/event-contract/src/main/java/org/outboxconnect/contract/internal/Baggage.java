@@ -2,7 +2,7 @@ package org.outboxconnect.contract.internal;
 
 import java.util.regex.Pattern;
 
-/** What W3C Baggage accepts. The writer checks what it captures; the relay sends any value. */
+/** Validates W3C Baggage. The writer checks what it captures; the relay sends any value. */
 public final class Baggage {
 
   private static final int MAX_BYTES = 8192;
@@ -14,7 +14,7 @@ public final class Baggage {
 
   private Baggage() {}
 
-  /** Whether it is a list of members, within the size that every system must propagate. */
+  /** Whether the value is a list of members, within the size that every system must propagate. */
   public static boolean isValid(String value) {
     if (value.length() > MAX_BYTES) {
       return false;

@@ -8,7 +8,10 @@ import org.outboxconnect.contract.internal.tracing.Scope;
 public final class Daemons {
   private Daemons() {}
 
-  /** The threads are not started. Their work starts no traces. */
+  /**
+   * Returns a factory of daemon threads with this name. The threads are not started, and their work
+   * starts no traces.
+   */
   public static ThreadFactory named(String name) {
     return work -> {
       Thread thread = new Thread(() -> runUntraced(work), name);
@@ -24,7 +27,10 @@ public final class Daemons {
     }
   }
 
-  /** An executor would never run the task again after an {@link OutOfMemoryError}. */
+  /**
+   * Wraps a periodic task so that it survives a virtual machine error. An executor would never run
+   * the task again after an {@link OutOfMemoryError}.
+   */
   public static Runnable repeatable(Runnable task) {
     return () -> {
       try {

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * marked as {@link PayloadFormat#BYTES}. A relay that does not know it rejects that combination,
  * and so cannot publish it to the topic of the aggregate type.
  *
- * @param topic a legal name
- * @param value as the column would store it in this format
- * @param original null unless a Kafka producer has written the event
+ * @param topic a valid topic name
+ * @param value the record's value, as the column would store it in this format
+ * @param original the record's other parts; null unless a Kafka producer has written the event
  */
 public record Envelope(
     String topic, PayloadFormat format, String value, @Nullable Original original) {
@@ -43,7 +43,7 @@ public record Envelope(
   /**
    * The other parts of a producer's record.
    *
-   * @param key in Base64
+   * @param key the record's key in Base64
    * @param headers a JSON array of pairs, each with a name and a Base64 value or null
    */
   public record Original(
@@ -53,7 +53,7 @@ public record Envelope(
       return key == null ? null : Base64.getDecoder().decode(key);
     }
 
-    /** Without content. */
+    /** Returns a fixed word, so that no content reaches a log. */
     @Override
     public String toString() {
       return "record";
@@ -66,7 +66,10 @@ public record Envelope(
     return type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH));
   }
 
-  /** The aggregate ID of a record. Two keys with the same result would only share their order. */
+  /**
+   * Derives the aggregate ID from a record's key. Two keys with the same result would only share
+   * their order.
+   */
   public static String aggregateIdOf(byte[] key) {
     String text = key.length > MAX_TEXT_KEY_BYTES ? null : Utf8.decode(key);
     if (text != null && !text.isBlank() && text.chars().noneMatch(Character::isISOControl)) {
@@ -77,7 +80,7 @@ public record Envelope(
         : "0x" + HexFormat.of().formatHex(key);
   }
 
-  /** Whether a column is meant to be one. It may still be malformed. */
+  /** Whether a column is meant to hold an envelope. It may still be malformed. */
   public static boolean isIn(PayloadFormat marked, @Nullable String column) {
     return marked == PayloadFormat.BYTES && column != null && column.startsWith("{");
   }
@@ -105,7 +108,7 @@ public record Envelope(
     return format.valueBytes(Utf8.length(value)) + PayloadFormat.BYTES.valueBytes(others);
   }
 
-  /** Without content. */
+  /** Names only the topic, so that no content reaches a log. */
   @Override
   public String toString() {
     return "record for topic [%s]".formatted(topic);

@@ -8,12 +8,15 @@ import java.util.stream.Stream;
 
 /** A list of topic names, in which {@code .*} stands for any characters. Immutable. */
 public final class ExplicitTopics {
-  /** The relay's setting. */
+  /** The key of the relay's setting that holds this list. */
   public static final String KEY = "explicit.topics";
 
   private static final String WILDCARD = ".*";
 
-  /** The outbox gives each record a new ID, so a redelivered event would be applied twice. */
+  /**
+   * Matches retry and dead-letter topics, which a pattern does not capture. The outbox gives each
+   * record a new ID, so a redelivered event would be applied twice.
+   */
   private static final Pattern RETRY_OR_DEAD_LETTER =
       Pattern.compile("(?i).*[-.](retry(-\\d+)?|dlt)");
 
@@ -21,7 +24,7 @@ public final class ExplicitTopics {
   private final Pattern any;
 
   /**
-   * Also accepts {@code \.} for a dot.
+   * Parses the names and patterns. It also accepts {@code \.} for a dot.
    *
    * @throws InvalidInputException if an entry is neither a name nor such a pattern
    */
@@ -85,7 +88,7 @@ public final class ExplicitTopics {
     return names(topic) || (matches(topic) && !RETRY_OR_DEAD_LETTER.matcher(topic).matches());
   }
 
-  /** As a setting. */
+  /** Returns the entries separated by commas, as in the setting. */
   @Override
   public String toString() {
     return String.join(",", entries);

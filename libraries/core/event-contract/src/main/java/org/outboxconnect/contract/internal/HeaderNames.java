@@ -3,7 +3,8 @@ package org.outboxconnect.contract.internal;
 import java.util.Set;
 
 /**
- * Names of record headers: which ones belong to whom. Case counts in Kafka, except as said here.
+ * The names of record headers, and the rules for which ones are reserved. Names are case-sensitive,
+ * as in Kafka, unless a method says otherwise.
  */
 public final class HeaderNames {
 
@@ -18,17 +19,18 @@ public final class HeaderNames {
   private static final String DEBEZIUM = "__debezium";
   private static final String CONNECT = "__connect";
 
-  /** Written by the relay itself. */
+  /** The headers that the relay itself writes. */
   private static final Set<String> OURS = Set.of(ID, EVENT_ID, EVENT_TYPE, CREATED_AT);
 
-  /** What a replay adds. */
+  /** The headers that a replay adds. */
   public static final Set<String> REPLAY = Set.of("outboxReplayId", "outboxReplayFor");
 
   private HeaderNames() {}
 
   /**
-   * The name under which a member goes out: its own, but those of W3C in lower case, as HTTP takes
-   * them in any case and Kafka's readers look for that one.
+   * Returns the header name under which a member is sent. That is its own name, except that the W3C
+   * names become lowercase: HTTP accepts them in any case, but Kafka's readers look for the
+   * lowercase form.
    */
   public static String outgoing(String member) {
     return switch (member.length()) {
@@ -46,7 +48,10 @@ public final class HeaderNames {
     return name.equalsIgnoreCase(member) && isAscii(member) ? name : member;
   }
 
-  /** Unicode has letters outside ASCII that equal one inside when case is ignored. */
+  /**
+   * Whether the text is all ASCII. Some other Unicode letters equal an ASCII letter when case is
+   * ignored.
+   */
   private static boolean isAscii(String text) {
     return text.chars().allMatch(c -> c < 0x80);
   }
@@ -63,7 +68,7 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the name has half of a surrogate pair, which an escape in a json column can stand for.
+   * Whether the name has an unpaired surrogate, which an escape in a json column can produce.
    * Kafka's producer counts more bytes for it than it writes, and the broker refuses the batch.
    */
   public static boolean isHalved(String name) {
@@ -79,7 +84,10 @@ public final class HeaderNames {
     return false;
   }
 
-  /** A reserved name for messages; of one that a row made up, only the part that we know. */
+  /**
+   * Describes a reserved name for messages. If only its prefix is reserved, the rest is omitted,
+   * because it comes from the row.
+   */
   public static String describe(String reserved) {
     if (OURS.contains(reserved)) {
       return reserved;
@@ -87,12 +95,15 @@ public final class HeaderNames {
     return reserved.startsWith(DEBEZIUM) ? DEBEZIUM + "…" : CONNECT + "…";
   }
 
-  /** For messages and documentation. */
+  /** Lists the reserved names, for messages and documentation. */
   public static String reserved() {
     return "id, eventId, eventType, createdAt, and names that begin with __debezium or __connect";
   }
 
-  /** Whether the relay owns this header even in a producer's record, which gets no others. */
+  /**
+   * Whether the relay owns this header even in a producer's record, to which it adds no other
+   * headers.
+   */
   public static boolean identifiesDelivery(String name) {
     return name.equals(EVENT_ID) || REPLAY.contains(name);
   }

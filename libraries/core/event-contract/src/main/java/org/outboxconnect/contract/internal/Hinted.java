@@ -7,19 +7,19 @@ import java.util.regex.Pattern;
 /**
  * A problem and what to do about it.
  *
- * @param problem without its full stop
+ * @param problem what is wrong, without a full stop
  * @param hint an imperative; empty if there is none
  */
 public record Hinted(String problem, String hint) implements Serializable {
 
   private static final Pattern MESSAGE = Pattern.compile("(?s)(.*?) ?\\[Hint: (.*)].*");
 
-  /** An exception that has both as fields. */
+  /** An exception that has the problem and the hint as separate fields. */
   public interface Failure {
     Hinted hinted();
   }
 
-  /** Removes the full stop. */
+  /** Removes the problem's full stop. */
   public Hinted {
     problem = problem.replaceFirst("[.\\s]+$", "");
   }
@@ -32,19 +32,20 @@ public record Hinted(String problem, String hint) implements Serializable {
   }
 
   /**
-   * Only for a message that has passed through Kafka Connect, whose APIs carry nothing but text.
+   * Splits a message into problem and hint. Use it only for a message that has passed through Kafka
+   * Connect, whose APIs carry nothing but text.
    */
   public static Hinted parse(String message) {
     Matcher parts = MESSAGE.matcher(message);
     return parts.matches() ? new Hinted(parts.group(1), parts.group(2)) : new Hinted(message, "");
   }
 
-  /** The same with this hint, unless it has one. */
+  /** Returns a copy with this hint, unless there already is one. */
   public Hinted orHint(String fallback) {
     return hint.isEmpty() ? new Hinted(problem, fallback) : this;
   }
 
-  /** Both as one message. */
+  /** Joins the problem and the hint into one message. */
   public String message() {
     return problem
         + (problem.endsWith("]") && hint.isEmpty() ? "" : ".")

@@ -6,7 +6,7 @@ public class InvalidInputException extends IllegalArgumentException implements H
 
   private final Hinted hinted;
 
-  /** Neither part may quote a secret. */
+  /** Creates the exception. Neither the problem nor the hint may quote a secret. */
   public InvalidInputException(String problem, String hint) {
     super(new Hinted(problem, hint).message());
     this.hinted = new Hinted(problem, hint);

@@ -3,19 +3,21 @@ package org.outboxconnect.contract.internal;
 /** The limits of an event. The table's constraints enforce the same values for SQL callers. */
 public final class Limits {
 
-  /** The default for a payload, in bytes. */
+  /** The default limit for a payload, in bytes. */
   public static final int PAYLOAD_BYTES = 900_000;
 
-  /** Aggregate ID, event type and the jsonb text of the headers together, in bytes. */
+  /**
+   * The limit for aggregate ID, event type and the headers' jsonb text output together, in bytes.
+   */
   public static final int KEY_AND_HEADERS_BYTES = 65_536;
 
-  /** The default for a record's key, value and headers together. Kafka's is 1 MiB. */
+  /** The default limit for a record's key, value and headers together. Kafka's is 1 MiB. */
   public static final int RECORD_BYTES = 1_000_000;
 
   /** Kafka's limit for a topic name. */
   public static final int TOPIC_LENGTH = 249;
 
-  /** What the default topic pattern leaves for an aggregate type. */
+  /** The longest aggregate type that fits the default topic pattern. */
   public static final int AGGREGATE_TYPE_LENGTH = 242;
 
   private Limits() {}

@@ -24,7 +24,10 @@ public final class MixedReleases {
 
   private MixedReleases() {}
 
-  /** Reads the manifests, so a jar may have any name. Empty if our jars have one version. */
+  /**
+   * Returns the problem if our jars in this class loader have several versions. It reads the
+   * manifests, so a jar may have any name.
+   */
   public static Optional<Hinted> in(ClassLoader loader) {
     Map<String, List<String>> jars = new TreeMap<>();
     for (URL manifest : loader.resources(JarFile.MANIFEST_NAME).toList()) {
@@ -51,7 +54,10 @@ public final class MixedReleases {
     }
   }
 
-  /** The tools have their own titles, and the jars of 0.1.0 have no module names. */
+  /**
+   * Whether a manifest is ours, by its title or its module name. Both are needed: the tools have
+   * their own titles, and the jars of 0.1.0 have no module names.
+   */
   private static boolean isOurs(Attributes entries) {
     return text(entries, "Implementation-Title").startsWith("Outbox Connect: ")
         || text(entries, "Automatic-Module-Name").startsWith("org.outboxconnect.");

@@ -33,7 +33,10 @@ public final class Nearest {
         .orElse("use one of: " + String.join(", ", known));
   }
 
-  /** So that {@code pollInterval} and {@code poll_interval} are {@code poll-interval}. */
+  /**
+   * Reduces a name to lowercase letters, digits and brackets, so that {@code pollInterval} and
+   * {@code poll_interval} equal {@code poll-interval}.
+   */
   private static String letters(String name) {
     String lower = name.toLowerCase(Locale.ROOT).replaceAll("[^\\p{Alnum}\\[\\]]", "");
     return lower.substring(0, Math.min(MAX_LETTERS, lower.length()));

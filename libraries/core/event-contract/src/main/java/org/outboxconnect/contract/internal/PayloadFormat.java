@@ -5,7 +5,7 @@ import java.util.Base64;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** How the jsonb column {@code payload} stands for a record's value. */
+/** How the jsonb column {@code payload} represents a record's value. */
 public enum PayloadFormat {
   /** The value is the column's text. */
   JSON,

@@ -52,7 +52,7 @@ public final class Queries {
     }
   }
 
-  /** The caller closes the statement. */
+  /** Prepares a statement and binds its parameters. The caller closes it. */
   public static PreparedStatement prepare(
       Connection connection, String sql, @Nullable Object... parameters) throws SQLException {
     PreparedStatement statement = connection.prepareStatement(sql);

@@ -1,6 +1,6 @@
 package org.outboxconnect.contract.internal;
 
-/** Keeps stored text as text in a terminal. */
+/** Escapes and quotes stored text, so that a terminal or shell does not interpret it. */
 public final class TerminalText {
 
   private TerminalText() {}

@@ -15,7 +15,7 @@ public final class TopicNaming {
 
   private final List<String> pieces; // before, between and after the placeholders
 
-  /** Accepts any string; {@link #fault} validates it. */
+  /** Creates a pattern from any string; {@link #fault} validates it. */
   public TopicNaming(String pattern) {
     pieces = List.of(pattern.split(Pattern.quote(PLACEHOLDER), -1));
   }

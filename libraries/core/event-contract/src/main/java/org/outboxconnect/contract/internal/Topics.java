@@ -6,7 +6,9 @@ import org.jspecify.annotations.Nullable;
 /** Kafka's rules for topic names, and the rule for aggregate types that follows from them. */
 public final class Topics {
 
-  /** By metric name: Kafka's own, on any cluster. No producer may write to them. */
+  /**
+   * Kafka's internal topics on any cluster, by their metric names. No producer may write to them.
+   */
   private static final Set<String> INTERNAL =
       Set.of(
           "__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
@@ -27,7 +29,7 @@ public final class Topics {
     return type.equals(".") || type.equals("..") ? "consists of dots" : null;
   }
 
-  /** Whether Kafka has a topic of this name, or one that it takes for the same, for itself. */
+  /** Whether the name is that of one of Kafka's internal topics, or collides with one. */
   public static boolean isKafkasOwn(String topic) {
     return INTERNAL.contains(metricName(topic));
   }
@@ -41,7 +43,7 @@ public final class Topics {
         && illegalCharacter(topic) < 0;
   }
 
-  /** Where the first character is that no topic name can have; -1 if there is none. */
+  /** The index of the first character that is invalid in a topic name; -1 if there is none. */
   public static int illegalCharacter(String text) {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -59,7 +61,10 @@ public final class Topics {
     return -1;
   }
 
-  /** Kafka names metrics after topics, with underscores for dots, and wants them to be unique. */
+  /**
+   * Whether two topic names are equal apart from dots and underscores. Kafka names metrics after
+   * topics, with underscores for dots, and requires those names to be unique.
+   */
   public static boolean collide(String one, String other) {
     return metricName(one).equals(metricName(other));
   }

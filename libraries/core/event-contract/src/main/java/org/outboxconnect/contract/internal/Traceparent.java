@@ -1,9 +1,9 @@
 package org.outboxconnect.contract.internal;
 
 /**
- * What W3C Trace Context (levels 1 and 2) accepts as {@code traceparent}. We carry contexts from
- * the writer to the consumer and take no part in the trace: a valid text is passed on as it is,
- * also one of a future version, and an invalid one isn't repaired.
+ * Validates a {@code traceparent} by W3C Trace Context (levels 1 and 2). Outbox Connect only
+ * carries contexts from the writer to the consumer: a valid value is passed on unchanged, even one
+ * of a future version, and an invalid one is not repaired.
  */
 public final class Traceparent {
 
@@ -24,7 +24,10 @@ public final class Traceparent {
     return value.substring(start, end);
   }
 
-  /** Version 00 has exactly 55 characters; later versions may add fields after a further dash. */
+  /**
+   * Whether the value is valid. Version 00 has exactly 55 characters; later versions may add fields
+   * after a further dash.
+   */
   public static boolean isValid(String value) {
     if (value.length() < LENGTH
         || value.charAt(2) != '-'

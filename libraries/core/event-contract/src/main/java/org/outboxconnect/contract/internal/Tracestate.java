@@ -19,13 +19,13 @@ import java.util.stream.IntStream;
  */
 public record Tracestate(String text, boolean valid, int droppedMembers) {
 
-  /** Level 1, 3.3.1: more members make the list invalid for its readers. */
+  /** The most members of a valid list (W3C Trace Context Level 1, 3.3.1). */
   static final int MAX_MEMBERS = 32;
 
   /** The length that W3C Trace Context Level 1, 3.3.1.5, expects every vendor to propagate. */
   static final int MAX_LENGTH = 512;
 
-  /** Level 1, 3.3.1.5: longer members go first. */
+  /** The length above which a member is dropped first (W3C Trace Context Level 1, 3.3.1.5). */
   private static final int LONG_MEMBER = 128;
 
   private static final int MAX_PART = 256;
@@ -44,7 +44,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
       comma = comma < 0 ? list.length() : comma;
       String member = Traceparent.trim(list.substring(start, comma));
       if (member.isEmpty()) {
-        continue; // allowed: some add a comma without looking
+        continue; // allowed, because some systems add a comma unconditionally
       }
       int equals = member.indexOf('=');
       if (!isKey(member, equals) || !isValue(member, equals + 1) || ++count > MAX_MEMBERS) {
@@ -68,9 +68,10 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Level 2 has one rule for plain and for tenant@system keys; it accepts all keys of level 1.
+   * Whether the member has a valid key. Level 2 has one rule for plain and for tenant@system keys,
+   * which accepts all keys of level 1.
    *
-   * @param end the place of the equals sign, -1 if there is none
+   * @param end the index of the equals sign, -1 if there is none
    */
   private static boolean isKey(String member, int end) {
     if (end < 1 || end > MAX_PART || !isLowerOrDigit(member.charAt(0))) {
@@ -89,7 +90,10 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
   }
 
-  /** Printable ASCII without comma and equals sign; the member is trimmed, so no space ends it. */
+  /**
+   * Whether the member has a valid value: printable ASCII without comma and equals sign. The member
+   * is trimmed, so it cannot end in a space.
+   */
   private static boolean isValue(String member, int start) {
     int length = member.length() - start;
     if (length < 1 || length > MAX_PART) {
@@ -104,7 +108,10 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
     return true;
   }
 
-  /** Blanks and empty members cost nothing and go first; then members, until the rest fits. */
+  /**
+   * Shortens a list to the maximum length. It first drops whitespace and empty members, which loses
+   * nothing, and then whole members until the rest fits.
+   */
   private static Tracestate shortened(List<String> members, int given) {
     int length = members.stream().mapToInt(member -> member.length() + 1).sum() - 1;
     BitSet kept = new BitSet();
@@ -120,7 +127,11 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
     return new Tracestate(text, true, given - kept.cardinality());
   }
 
-  /** The long ones, the longest first; then the others. Of equals the last: the newest leads. */
+  /**
+   * Returns the members' indexes in the order in which they are dropped: the long ones, longest
+   * first, and then the others. Among equals the last is dropped first, because the newest member
+   * leads the list.
+   */
   private static List<Integer> orderOfLeaving(List<String> members) {
     Comparator<Integer> longestFirst =
         Comparator.comparing(

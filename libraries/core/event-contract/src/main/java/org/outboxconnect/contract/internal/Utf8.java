@@ -14,12 +14,18 @@ public final class Utf8 {
   /** What a lenient decoder puts in place of invalid bytes. */
   public static final char REPLACEMENT = '\uFFFD';
 
-  /** Decoding first is faster for text, but would need several times the size of binary data. */
+  /**
+   * The size above which bytes are validated before they are decoded. Decoding first is faster for
+   * text, but would need several times the size of binary data.
+   */
   private static final int VALIDATE_FIRST_BYTES = 1 << 20;
 
   private Utf8() {}
 
-  /** Bytes in UTF-8, counted without making them; half a surrogate pair becomes a question mark. */
+  /**
+   * Counts the text's bytes in UTF-8 without encoding it. An unpaired surrogate counts as one byte,
+   * because it becomes a question mark.
+   */
   public static long length(CharSequence text) {
     int length = text.length();
     long bytes = length;
@@ -50,7 +56,7 @@ public final class Utf8 {
         && Character.isLowSurrogate(text.charAt(first + 1));
   }
 
-  /** Returns null if the bytes are not UTF-8. */
+  /** Decodes the bytes, or returns null if they are not UTF-8. */
   public static @Nullable String decode(byte[] bytes) {
     if (bytes.length > VALIDATE_FIRST_BYTES) {
       return isValid(bytes) ? new String(bytes, UTF_8) : null;

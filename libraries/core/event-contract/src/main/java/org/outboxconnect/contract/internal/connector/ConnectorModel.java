@@ -76,7 +76,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return kind() == Kind.POLLING;
   }
 
-  /** Whether it is Debezium's own PostgreSQL connector. */
+  /** Whether it is Debezium's {@code PostgresConnector}. */
   public boolean isDebezium() {
     return kind() == Kind.DEBEZIUM;
   }
@@ -147,7 +147,10 @@ public record ConnectorModel(Map<String, String> settings) {
     return (kind() == Kind.CDC || isPolling()) && hasOutboxConverter();
   }
 
-  /** Whether its tasks can ask Kafka questions as their producer. */
+  /**
+   * Whether it has {@code OutboxInterceptor}, through which its tasks query Kafka as their
+   * producer.
+   */
   public boolean hasOutboxInterceptor() {
     return setting("producer.override.interceptor.classes", "").contains("OutboxInterceptor");
   }
@@ -286,7 +289,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return (prefix.isEmpty() || isReference(prefix)) ? offsets == 1 : prefix.equals(server);
   }
 
-  /** Omits the settings. */
+  /** Returns only the kind of connector, because the settings may contain secrets. */
   @Override
   public String toString() {
     return kind().name();

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Optional;
 import org.outboxconnect.contract.internal.TopicNaming;
 
-/** How much the task of a CDC connector can know about the records that its SMTs will make. */
+/**
+ * Determines how much the task of a CDC connector can predict about the records that its SMTs
+ * produce.
+ */
 record Routing(ConnectorModel connector) {
 
   private static final String GUARD = "OutboxGuard";
@@ -37,7 +40,10 @@ record Routing(ConnectorModel connector) {
     return Optional.empty();
   }
 
-  /** The task also detects an SMT that reroutes under another name. */
+  /**
+   * Whether the SMT's type or settings show that it chooses topics or partitions. The task also
+   * detects an SMT that reroutes under another name.
+   */
   private static boolean reroutes(Plugin smt) {
     return smt.type().equals(Plugin.ROUTER)
         ? smt.setting("table.fields.additional.placement", "").matches("(?si).*:\\s*partition\\b.*")

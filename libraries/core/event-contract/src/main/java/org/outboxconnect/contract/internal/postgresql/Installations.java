@@ -1,21 +1,30 @@
 package org.outboxconnect.contract.internal.postgresql;
 
-/** Finds the schema of an outbox, and tells it from one in which a user has used our names. */
+/**
+ * Finds the schema of an outbox, and distinguishes it from a schema in which a user has used the
+ * same names.
+ */
 public final class Installations {
 
   /** The schema that the manual installs into. Tools look there if the search path has nothing. */
   public static final String OWN_SCHEMA = "outbox_connect";
 
-  /** Precedes a statement in a hint whose author does not know the schema. */
+  /** The SQL that precedes a statement in a hint if the installation's schema is not known. */
   public static final String IN_EITHER_SCHEMA = "SET search_path = outbox_connect, public; ";
 
-  /** For a row of pg_proc: its schema has a private function that every version creates. */
+  /**
+   * An SQL condition on a row of pg_proc: the function is in an installation's schema. It looks for
+   * a private function that every version creates.
+   */
   public static final String CONTAIN_FUNCTION =
       "pronamespace IN (SELECT pronamespace FROM pg_catalog.pg_proc WHERE proname = 'outbox_create_table' AND proargnames = '{original, schema_name, table_name}')";
 
   private Installations() {}
 
-  /** For a hint: how to find one of the installation's roles, such as its {@code relay}. */
+  /**
+   * Returns the words with which a hint names one of the installation's roles, such as its {@code
+   * relay}.
+   */
   public static String role(String purpose) {
     return "the role that `%sSELECT outbox_role('%s')` returns"
         .formatted(IN_EITHER_SCHEMA, purpose);

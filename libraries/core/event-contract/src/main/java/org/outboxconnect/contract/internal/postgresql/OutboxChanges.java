@@ -20,8 +20,9 @@ public final class OutboxChanges {
   private static final int MAX_PREFIX = 200; // longer than that of any table
 
   /**
-   * The events of an adopted table arrive through its outbox. A publication of all tables has no
-   * column lists, so there an outbox shows its position, unlike an archive of an adopted table.
+   * Tests whether a table is an adopted table, or an archive of one. The events of an adopted table
+   * arrive through its outbox. A publication of all tables has no column lists, so there an outbox
+   * shows its column {@code position}, and an archive does not.
    */
   private static final String ADOPTED =
       """
@@ -60,7 +61,10 @@ public final class OutboxChanges {
     return "org.outboxconnect.Probe".equals(eventType) && "outbox-probe".equals(aggregateType);
   }
 
-  /** Whether a message is meant for an outbox; in any case, as in Debezium's lists of prefixes. */
+  /**
+   * Whether a message is meant for an outbox. This ignores case, as Debezium's lists of prefixes
+   * do.
+   */
   public static boolean isMeantForOutbox(String prefix) {
     return prefix.regionMatches(true, 0, PREFIX, 0, PREFIX.length());
   }

@@ -17,7 +17,7 @@ public final class PgOutput {
   /** PostgreSQL counts its microseconds from the year 2000. */
   public static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
 
-  /** For a replication connection. These determine the text of values. */
+  /** The settings of a replication connection, which determine how values are written as text. */
   public static final SessionSettings SESSION =
       SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
 
@@ -75,7 +75,7 @@ public final class PgOutput {
 
   private PgOutput() {}
 
-  /** Leaves the buffer's position unchanged. */
+  /** Parses one message, and leaves the buffer's position unchanged. */
   public static Message parse(ByteBuffer message) {
     ByteBuffer fields = message.duplicate();
     byte kind = fields.get();
@@ -90,7 +90,7 @@ public final class PgOutput {
     };
   }
 
-  /** As PostgreSQL writes an LSN. */
+  /** Formats an LSN as PostgreSQL does. */
   public static String lsnText(long lsn) {
     return "%X/%X".formatted(lsn >>> 32, lsn & 0xFFFF_FFFFL);
   }

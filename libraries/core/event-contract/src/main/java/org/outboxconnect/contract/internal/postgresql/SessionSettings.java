@@ -22,7 +22,10 @@ public final class SessionSettings {
 
   private static final String SINCE_17 = "transaction_timeout";
 
-  /** No timeout ends the work. A WAL sender decodes each transaction in one of its own. */
+  /**
+   * The settings of every connection: READ COMMITTED, and no timeout that could end the work. That
+   * matters for a WAL sender too, which decodes each transaction inside a transaction of its own.
+   */
   public static final SessionSettings BASE =
       new SessionSettings(Map.of())
           .with(SINCE_17, "0")
@@ -31,13 +34,16 @@ public final class SessionSettings {
           .with("idle_in_transaction_session_timeout", "0")
           .with("default_transaction_isolation", "read committed");
 
-  /** For a relay's own records. They commit locally, so that a failed standby cannot stop it. */
+  /**
+   * The settings for a relay's own bookkeeping. It commits locally, so that a failed standby cannot
+   * stop the relay.
+   */
   public static final SessionSettings BOOKKEEPING =
       BASE.with("search_path", "pg_catalog")
           .with("default_transaction_read_only", "off")
           .with("synchronous_commit", "local");
 
-  /** The join omits the settings that this server version lacks. */
+  /** Applies the settings. The join omits those that this server version lacks. */
   private static final String SET =
       """
       SELECT pg_catalog.count(pg_catalog.set_config(name, value, false))
@@ -58,14 +64,14 @@ public final class SessionSettings {
     return new SessionSettings(changed);
   }
 
-  /** Sets them in a session that nobody else uses. */
+  /** Applies the settings to a session that nobody else uses. */
   public void apply(Connection connection) throws SQLException {
     run(connection, SET);
   }
 
   /**
-   * Sets those that the connection's startup options have not set. Behind a pooler it sets none,
-   * because they would stay in a session that an application uses next.
+   * Applies the settings that the connection's startup options have not set. Behind a pooler it
+   * sets none, because they would stay in a session that an application uses next.
    *
    * @param announcedPid the process ID that the driver received at login; a pooler invents one
    */
@@ -88,7 +94,10 @@ public final class SessionSettings {
     return startupOptions(14);
   }
 
-  /** The driver's {@code options}. A server refuses the login if it does not know one of them. */
+  /**
+   * The driver's {@code options}, with the settings that this server version knows. A server
+   * refuses the login if it does not know one of them.
+   */
   public String startupOptions(int serverMajor) {
     return values.entrySet().stream()
         .filter(setting -> serverMajor >= 17 || !setting.getKey().equals(SINCE_17))

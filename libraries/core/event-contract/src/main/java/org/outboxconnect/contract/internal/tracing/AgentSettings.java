@@ -42,7 +42,10 @@ record AgentSettings(ApiCopy api, Object global) {
     }
   }
 
-  /** This also covers the agent's configuration file. */
+  /**
+   * Reads a boolean through the agent's configuration API, which also covers its configuration
+   * file.
+   */
   private Optional<Boolean> fromConfiguration(String... path) throws ReflectiveOperationException {
     Class<?> extended = api.type("api.incubator.ExtendedOpenTelemetry");
     Class<?> section = api.type("api.incubator.config.DeclarativeConfigProperties");

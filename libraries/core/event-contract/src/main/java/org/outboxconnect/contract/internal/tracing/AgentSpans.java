@@ -30,6 +30,8 @@ public final class AgentSpans {
   private final Method end;
 
   /**
+   * Looks up the agent's tracer, and every method that this class calls.
+   *
    * @param global the agent's {@code OpenTelemetry}
    */
   AgentSpans(ApiCopy api, Contexts contexts, Object global) throws ReflectiveOperationException {
@@ -67,7 +69,7 @@ public final class AgentSpans {
   /**
    * Starts the span of a record that is being handled.
    *
-   * @param attributes each is a string or a long
+   * @param attributes the span's attributes, each a string or a long
    * @param continuesTrace false to start a new trace, with a link to the one in the headers
    */
   public Span consumer(
@@ -96,7 +98,7 @@ public final class AgentSpans {
     return builder;
   }
 
-  /** It is current on the calling thread until it is closed, which ends it. */
+  /** A span that is current on the calling thread until it is closed, which ends it. */
   public final class Span implements Scope {
 
     private final Object span;
@@ -109,12 +111,18 @@ public final class AgentSpans {
       this.scope = contexts.makeCurrent(context);
     }
 
-    /** In the formats that the agent is configured to propagate. */
+    /**
+     * Returns the span's context as headers, in the formats that the agent is configured to
+     * propagate.
+     */
     public Map<String, String> headers() {
       return contexts.headersOf(context, propagator);
     }
 
-    /** Records only the type, because the message may quote a payload. */
+    /**
+     * Marks the span as failed. It records only the failure's type, because the message may quote a
+     * payload.
+     */
     public void fail(Throwable failure) {
       run(setStatus, span, errorStatus);
       run(setLaterText, span, "error.type", failure.getClass().getName());

@@ -15,12 +15,15 @@ public record ApiCopy(ClassLoader loader, String prefix) {
 
   private static final String USUAL = "io.opentelemetry.";
 
-  /** The one that applications compile against. */
+  /** Returns the copy that applications compile against. */
   public static ApiCopy plain(ClassLoader loader) {
     return new ApiCopy(loader, USUAL);
   }
 
-  /** The Java agent's own, which it puts on the bootstrap class path under another name. */
+  /**
+   * Returns the Java agent's own copy, which it puts on the bootstrap class path under another
+   * name.
+   */
   public static ApiCopy ofAgent(ClassLoader loader) {
     return new ApiCopy(loader, USUAL + "javaagent.shaded." + USUAL);
   }

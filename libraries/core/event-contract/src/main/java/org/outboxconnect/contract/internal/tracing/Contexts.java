@@ -19,11 +19,14 @@ public final class Contexts {
   /** The headers of a record. */
   @FunctionalInterface
   public interface Headers {
-    /** Null if there is none with this name. */
+    /** Returns the header's value, or null if there is no header with this name. */
     @Nullable String get(String name);
   }
 
-  /** A class of our own, because a proxy gets its arguments without their generic types. */
+  /**
+   * The headers that a propagator has injected. It is a class of its own, because a proxy gets its
+   * arguments without their generic types.
+   */
   private record Collected(Map<String, String> headers) {}
 
   private final Object root;
@@ -38,7 +41,7 @@ public final class Contexts {
   private final Method inject;
 
   /**
-   * Looks up everything that it will call.
+   * Looks up every class and method of the API that this class calls.
    *
    * @throws ClassNotFoundException if there is no such copy
    */
@@ -63,7 +66,10 @@ public final class Contexts {
     return propagator.getMethod("getInstance").invoke(null);
   }
 
-  /** The W3C propagators read headers by name, and getAll defaults to get(carrier, name). */
+  /**
+   * Implements the API's {@code TextMapGetter}. The W3C propagators read headers by name, and
+   * getAll defaults to get(carrier, name).
+   */
   private static @Nullable Object get(Object proxy, Method method, Object[] arguments)
       throws Throwable {
     return method.isDefault()

@@ -21,7 +21,7 @@ public final class JavaAgent {
   private final AgentSpans spans;
   private final boolean propagatesThroughKafka;
 
-  /** The agent starts no spans in this context. */
+  /** A context in which the agent starts no spans. */
   private final Object untraced;
 
   private JavaAgent(ApiCopy api, Object global) throws ReflectiveOperationException {
@@ -62,7 +62,10 @@ public final class JavaAgent {
     }
   }
 
-  /** With {@code otel.javaagent.enabled=false}, its classes are there too. */
+  /**
+   * Whether the agent has a working tracer. Its classes prove nothing, because they are also
+   * present with {@code otel.javaagent.enabled=false}.
+   */
   private static boolean hasTracer(ApiCopy api, Object global) throws ReflectiveOperationException {
     Object provider = api.type("api.OpenTelemetry").getMethod("getTracerProvider").invoke(global);
     return !provider.equals(api.type("api.trace.TracerProvider").getMethod("noop").invoke(null));
@@ -90,17 +93,17 @@ public final class JavaAgent {
     log.log(Level.WARNING, message, cause);
   }
 
-  /** Its current context, as headers. */
+  /** Returns the converter between the agent's contexts and headers. */
   public Contexts contexts() {
     return contexts;
   }
 
-  /** Its tracer. */
+  /** Returns the factory for spans of the agent's tracer. */
   public AgentSpans spans() {
     return spans;
   }
 
-  /** Whether it adds headers to the records of a {@code KafkaProducer}. */
+  /** Whether the agent adds headers to the records of a {@code KafkaProducer}. */
   public boolean propagatesThroughKafka() {
     return propagatesThroughKafka;
   }

@@ -4,7 +4,7 @@ package org.outboxconnect.contract.internal.tracing;
 @FunctionalInterface
 public interface Scope extends AutoCloseable {
 
-  /** Has changed nothing. */
+  /** A scope that has changed nothing, so closing it does nothing. */
   Scope NONE = () -> {};
 
   @Override
