@@ -15,7 +15,7 @@ public final class ExistingTopics {
 
   private ExistingTopics() {}
 
-  /** Asks Kafka, and can block. */
+  /** Answers questions about topics by asking Kafka, so its methods can block. */
   public interface Source {
     /** The names of the topics. */
     Set<String> names();
@@ -26,7 +26,7 @@ public final class ExistingTopics {
     /**
      * Why the topic's settings make Kafka refuse a record; null unless that is certain.
      *
-     * @param value as the column stores it in this format
+     * @param value the record's value, as the column stores it in this format
      */
     default @Nullable Violation refusal(
         String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {
@@ -47,7 +47,7 @@ public final class ExistingTopics {
     return SOURCE.get() != null;
   }
 
-  /** Empty if they are not known. */
+  /** The names of Kafka's topics; empty if they are not known. */
   static Set<String> names() {
     Source source = SOURCE.get();
     return source == null ? Set.of() : source.names();

@@ -20,7 +20,9 @@ public final class RecordSize {
 
   private static final int LONGEST_CHARACTER = 3; // bytes per Java char; a pair takes 4
 
-  /** More than the names of the headers that every record has, and the value of createdAt. */
+  /**
+   * An upper bound for the names of the headers that every record has, plus the value of createdAt.
+   */
   private static final int FIXED = 64;
 
   private RecordSize() {}
@@ -47,7 +49,7 @@ public final class RecordSize {
     return text == null ? 0 : text.length();
   }
 
-  /** The record that is made of a row which violates no other rule. */
+  /** The size of the record for a row that violates no other rule. */
   static long of(OutboxRow row, long valueBytes, HeaderSet headers, PriorHeaders given) {
     long[] added = {0};
     headers.forEach((name, value) -> added[0] += of(name, value));
@@ -58,19 +60,22 @@ public final class RecordSize {
         + of(HeaderNames.ID, row.text(Column.ID)); // EventRouter adds it
   }
 
-  /** All of them. */
+  /** The size of all these headers. */
   public static long of(PriorHeaders headers) {
     return headers.sum(RecordSize::of);
   }
 
-  /** One header. The converter removes the payload marker. */
+  /** The size of one header. The payload marker counts as 0, because the converter removes it. */
   private static long of(String name, @Nullable Object value) {
     return name.equals(PayloadFormat.MARKER)
         ? 0
         : withLength(Utf8.length(name)) + withLength(of(value));
   }
 
-  /** Kafka's record format has the length before the bytes, as a zigzag varint. */
+  /**
+   * Adds the size of the length prefix, which Kafka's record format writes before the bytes as a
+   * zigzag varint.
+   */
   private static long withLength(long bytes) {
     long length = 1;
     for (long left = (2 * bytes) >>> 7; left > 0; left >>>= 7) {
@@ -79,7 +84,7 @@ public final class RecordSize {
     return length + bytes;
   }
 
-  /** A key, a value, or the value of a header. */
+  /** The size of a key, a value, or the value of a header. */
   public static long of(@Nullable Object text) {
     return text == null ? 0 : Utf8.length(text.toString());
   }

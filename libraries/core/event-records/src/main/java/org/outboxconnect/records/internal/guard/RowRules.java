@@ -45,8 +45,8 @@ public final class RowRules {
    * @param types which aggregate types are allowed; empty means all
    * @param pattern how topics are named
    * @param explicit the topics that an event may name
-   * @param quarantineTopic the topic that no event may go to by itself
-   * @param maxBytes of key, value and headers of a record together
+   * @param quarantineTopic the quarantine topic, to which no event may be routed
+   * @param maxBytes the limit for a record's key, value and headers together
    * @param selection which headers the record will have
    */
   public RowRules(
@@ -65,7 +65,7 @@ public final class RowRules {
   }
 
   /**
-   * Compares the settings with each other.
+   * Checks that the listed types and the topic pattern give valid topics.
    *
    * @throws ConfigException if a listed type, or a pattern without a type, can have no topic, or if
    *     two listed types can't both have one
@@ -185,7 +185,7 @@ public final class RowRules {
     return broken;
   }
 
-  /** The topic of a row that breaks no rule, and names none. */
+  /** The topic of a row that breaks no rule, and has no explicit topic. */
   public String topicOf(OutboxRow row) {
     String type = row.text(Column.AGGREGATE_TYPE);
     String kept = topics.keptFor(type);
@@ -222,8 +222,9 @@ public final class RowRules {
   }
 
   /**
-   * Names the topic in the message, because it may not have been created. A pattern without the
-   * type gives a legal topic for a type of any length.
+   * Describes an aggregate type that is not listed. The message names the topic, because that may
+   * not have been created. The type's length is checked separately, because a pattern without the
+   * type gives a valid topic for a type of any length.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);
@@ -283,13 +284,16 @@ public final class RowRules {
     return fault.column() == Column.HEADERS ? fault.finding() : NO_OBJECT;
   }
 
-  /** Whether headers that are valid JSON have members, or are NULL, which stands for none. */
+  /**
+   * Whether the column {@code headers}, which must be valid JSON, is an object or NULL. NULL means
+   * no headers.
+   */
   private static boolean hasObject(OutboxRow row) {
     String json = row.nullableText(Column.HEADERS);
     return json == null || isObject(json);
   }
 
-  /** For valid JSON, the first character determines the type. */
+  /** Whether valid JSON is an object, which its first character after whitespace determines. */
   private static boolean isObject(String json) {
     int at = 0;
     while (json.charAt(at) <= ' ') {

@@ -2,7 +2,10 @@ package org.outboxconnect.records.internal.guard;
 
 import java.util.Locale;
 
-/** What a row can break, in the order in which it is checked; the first broken one counts. */
+/**
+ * The rules that a row can break, in the order in which they are checked. Only the first violation
+ * is reported.
+ */
 public enum Rule {
   EVENT_ID(Hints.COLUMN),
   AGGREGATE_TYPE(Hints.COLUMN),
@@ -22,7 +25,10 @@ public enum Rule {
   TOPIC_TIMESTAMP("correct the timestamp, or raise the topic's limit for it"),
   MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
 
-  /** A holder, as constants of an enum can't be used before they are declared. */
+  /**
+   * Holds a shared hint, because an enum's constants cannot use its static fields, which are
+   * declared after them.
+   */
   private static final class Hints {
     static final String COLUMN =
         "no setting accepts this row; OutboxWriter and the constraints of a full installation prevent such rows";

@@ -134,7 +134,7 @@ public final class RuleSettings {
   /**
    * Creates the rules from the plugin's settings, with an empty topic cache.
    *
-   * @param quarantineTopic the topic that no event may go to by itself
+   * @param quarantineTopic the quarantine topic, to which no event may be routed
    * @throws ConfigException if no topic can be named after a listed type
    */
   public static RowRules of(AbstractConfig settings, String quarantineTopic) {
@@ -155,7 +155,7 @@ public final class RuleSettings {
     return settings.getInt(SIZE_CONFIG);
   }
 
-  /** The allow-list. */
+  /** The explicit topics that the settings allow. */
   public static ExplicitTopics explicitTopics(AbstractConfig settings) {
     return parseTopics(ExplicitTopics.KEY, settings.getList(ExplicitTopics.KEY));
   }

@@ -31,7 +31,7 @@ final class TopicNames {
     return topicsByType.get(aggregateType);
   }
 
-  /** Remembers a name that has no fault. */
+  /** Caches a valid topic name, unless the cache is full or the type is too long. */
   void keep(String aggregateType, String topic) {
     if (topicsByType.size() < CAPACITY && aggregateType.length() <= Limits.TOPIC_LENGTH) {
       topicsByType.put(aggregateType, topic);
@@ -39,7 +39,10 @@ final class TopicNames {
     }
   }
 
-  /** Why Kafka, or a reader of the reserved topic, would have trouble with the name; or null. */
+  /**
+   * Why the name cannot be used: it is invalid, internal to Kafka, or collides with the quarantine
+   * topic. Null if it can be used.
+   */
   @Nullable String faultOf(String topic) {
     if (!Topics.isLegal(topic)) {
       return topic.length() > Limits.TOPIC_LENGTH

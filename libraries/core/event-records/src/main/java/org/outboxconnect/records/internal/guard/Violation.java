@@ -4,14 +4,15 @@ package org.outboxconnect.records.internal.guard;
  * Why an event can't become a record.
  *
  * @param rule what it breaks
- * @param reason how, in words without content
+ * @param reason how it breaks the rule, without the event's content
  * @param topic the topic that it would have had, or the raw topic if Kafka can't have that one
  * @param hint what to do, apart from quarantining the event
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {
 
   /**
-   * Of a binary payload or a tombstone, which another converter would publish as its stored text.
+   * The violation for a binary payload or a tombstone without {@code OutboxConverter}. Another
+   * converter would publish its stored text.
    */
   public static final Violation NOT_CARRIED =
       new Violation(
@@ -20,7 +21,7 @@ public record Violation(Rule rule, String reason, String topic, String hint) {
           "none",
           "set value.converter=org.outboxconnect.connect.OutboxConverter");
 
-  /** With the rule's own hint. */
+  /** Creates a violation with the rule's own hint. */
   public Violation(Rule rule, String reason, String topic) {
     this(rule, reason, topic, rule.hint());
   }

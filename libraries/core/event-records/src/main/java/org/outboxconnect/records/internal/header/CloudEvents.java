@@ -16,7 +16,7 @@ public final class CloudEvents {
   /** Also the header by which {@code OutboxCdcSource} tells the guard to count these headers. */
   public static final String SOURCE = "ce_source";
 
-  /** Exceeds what all names, the source and the fixed values take, in bytes. */
+  /** An upper bound for the bytes of all header names, the source and the fixed values. */
   public static final int FIXED_BYTES = 512;
 
   static final String CONTENT_TYPE = "content-type";
@@ -73,7 +73,10 @@ public final class CloudEvents {
     }
   }
 
-  /** One invalid attribute would make a CloudEvents reader reject the whole record. */
+  /**
+   * Whether this is a valid CloudEvents attribute. One invalid attribute would make a CloudEvents
+   * reader reject the whole record.
+   */
   private static boolean isAttribute(String name, String text) {
     return switch (name) {
       case "", "data", "datacontenttype" -> false; // the record's value and its content-type

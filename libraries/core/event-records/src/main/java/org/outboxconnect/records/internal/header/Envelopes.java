@@ -18,7 +18,7 @@ public final class Envelopes {
 
   private Envelopes() {}
 
-  /** Null unless the column holds a well-formed envelope. It does not decode the value. */
+  /** Parses the column, without decoding the value. Null unless it holds a well-formed envelope. */
   public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
     try {
       return column != null && Envelope.isIn(marked, column) ? parse(members(column)) : null;

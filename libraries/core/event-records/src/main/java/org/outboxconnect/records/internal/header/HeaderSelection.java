@@ -11,10 +11,10 @@ import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
- * Which headers go out, and the only place where the keys for it are declared.
+ * Selects the headers that are sent. The keys of these settings are declared only here.
  *
  * @param included outgoing names of members that are wanted; empty means all
- * @param excluded outgoing names of members that are not, whatever {@code included} says
+ * @param excluded outgoing names of members that are dropped, whatever {@code included} says
  * @param createdAt whether the header createdAt is written
  * @param cloudEventsSource the attribute {@code source}; empty for no CloudEvents headers
  */
@@ -131,7 +131,7 @@ public record HeaderSelection(
     }
   }
 
-  /** What the plugin's settings say. */
+  /** Reads the selection from the plugin's settings. */
   public static HeaderSelection of(AbstractConfig settings) {
     return new HeaderSelection(
         outgoingNames(settings.getList(INCLUDE_CONFIG)),
@@ -140,7 +140,10 @@ public record HeaderSelection(
         settings.getString(CLOUD_EVENTS_CONFIG));
   }
 
-  /** The same, with the CloudEvents source that the task has noted in the record, if any. */
+  /**
+   * Returns this selection with the CloudEvents source that the task has noted in the record, if
+   * any.
+   */
   public HeaderSelection withSourceIn(PriorHeaders given) {
     return given.last(CloudEvents.SOURCE) instanceof String source
         ? new HeaderSelection(included, excluded, createdAt, source)

@@ -82,7 +82,10 @@ public final class HeaderSet {
     }
   }
 
-  /** A list of headers that was written for JSON events would drop it. */
+  /**
+   * Keeps the content type of a binary payload unless it is excluded. An include list that was
+   * written for JSON events would otherwise drop it.
+   */
   private void keepContentTypeOfBytes() {
     if (format == PayloadFormat.BYTES
         && contentType != null
@@ -120,7 +123,9 @@ public final class HeaderSet {
     return PayloadFormat.named(member(headers, PayloadFormat.MARKER));
   }
 
-  /** Null if the column lacks it, or is malformed. */
+  /**
+   * Returns one member of the column {@code headers}; null if the column lacks it, or is malformed.
+   */
   static @Nullable String member(@Nullable String headers, String wanted) {
     if (headers == null || !headers.contains(wanted)) {
       return null;
@@ -164,7 +169,8 @@ public final class HeaderSet {
   }
 
   /**
-   * Whether an earlier header is dropped. A tracestate belongs to one traceparent and goes with it.
+   * Whether this set replaces the record's earlier header of this name. A new traceparent also
+   * drops the earlier tracestate, which belongs to the old one.
    */
   public boolean replaces(String name) {
     return texts.get(name) != null
@@ -263,7 +269,7 @@ public final class HeaderSet {
     if (!tracestate.text().isEmpty()) {
       texts.put(HeaderNames.TRACESTATE, tracestate.text());
     } else if (tracestate.valid() && droppedMembers == 0) {
-      texts.remove(HeaderNames.TRACESTATE); // to be accepted, and better not sent
+      texts.remove(HeaderNames.TRACESTATE); // an empty list is valid, but is not sent
     } else {
       drop(HeaderNames.TRACESTATE);
     }

@@ -4,8 +4,9 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * The content of one row's column can't become headers; other rows of the table can. Permanent: the
- * same record fails again until the settings change. Holds no content.
+ * A column of one row cannot be converted into headers; other rows of the table are not affected.
+ * The same record fails again until the settings change. The exception holds none of the row's
+ * content.
  */
 public final class InvalidHeadersException extends RuntimeException {
 
@@ -20,7 +21,7 @@ public final class InvalidHeadersException extends RuntimeException {
     this.finding = finding;
   }
 
-  /** Which column. */
+  /** The column that is invalid. */
   public Column column() {
     return column;
   }

@@ -6,8 +6,8 @@ import java.util.BitSet;
  * Walks over one JSON text left to right, without building a tree. Nested values are checked and
  * handed out as the text that they have. Used on one thread for one text.
  *
- * <p>A parser of our own because the plugin jar brings no other jar along and every event passes
- * here; its tests compare it with Jackson
+ * <p>This parser exists because the plugin jar brings no other jar along, and every event passes
+ * through it. Its tests compare it with Jackson
  * (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
  */
 public final class JsonCursor {
@@ -32,9 +32,9 @@ public final class JsonCursor {
   }
 
   /**
-   * Passes exactly this text.
+   * Consumes exactly this text.
    *
-   * @throws JsonSyntaxException if something else stands here
+   * @throws JsonSyntaxException if other text follows
    */
   public void expect(String expected) throws JsonSyntaxException {
     if (!text.startsWith(expected, at)) {
@@ -46,7 +46,7 @@ public final class JsonCursor {
   /**
    * Expects the end of the text.
    *
-   * @throws JsonSyntaxException if something else stands here
+   * @throws JsonSyntaxException if more text follows
    */
   public void expectEnd() throws JsonSyntaxException {
     if (at != text.length()) {
@@ -55,7 +55,7 @@ public final class JsonCursor {
   }
 
   /**
-   * Passes one value and returns its text as it stands.
+   * Consumes one value, and returns its text unchanged.
    *
    * @throws JsonSyntaxException if no value begins here
    */
@@ -66,7 +66,7 @@ public final class JsonCursor {
   }
 
   /**
-   * Passes a string and returns its content without escapes.
+   * Consumes a string, and returns its unescaped content.
    *
    * @throws JsonSyntaxException if no string begins here
    */
@@ -86,7 +86,10 @@ public final class JsonCursor {
     }
   }
 
-  /** Iterative, so that a deeply nested document cannot overflow the task's stack. */
+  /**
+   * Skips an object or array. It does not recurse, so that a deeply nested document cannot overflow
+   * the task's stack.
+   */
   private void skipNested() throws JsonSyntaxException {
     BitSet objects = new BitSet(); // by depth: an object, otherwise an array
     int depth = 0;
@@ -190,7 +193,7 @@ public final class JsonCursor {
     }
   }
 
-  /** Returns whether the string holds an escape. */
+  /** Skips a string, and returns whether it contains an escape. */
   private boolean skipString() throws JsonSyntaxException {
     expect('"');
     boolean escaped = false;
@@ -240,7 +243,7 @@ public final class JsonCursor {
     }
   }
 
-  /** Expects content that {@link #skipString} has passed. */
+  /** Replaces the escapes in content that {@link #skipString} has validated. */
   private static String unescape(String content) {
     StringBuilder plain = new StringBuilder(content.length());
     for (int i = 0; i < content.length(); i++) {

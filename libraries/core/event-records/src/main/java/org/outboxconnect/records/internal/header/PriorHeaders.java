@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** The headers that a record has before those of its row are added. */
 public interface PriorHeaders {
 
-  /** Those of a polled row. */
+  /** No headers, as for a polled row. */
   PriorHeaders NONE =
       new PriorHeaders() {
         @Override

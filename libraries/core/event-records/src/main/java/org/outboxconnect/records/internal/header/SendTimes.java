@@ -26,7 +26,7 @@ public record SendTimes(long maxAgeMillis) {
           + " its own. A later delivery, retry or replay gets the relay's time, so that the topic's"
           + " retention does not delete it at once. With -1, it always keeps the send's.";
 
-  /** Kafka's own producer gives up on a record after three minutes. */
+  /** The default of five minutes. Kafka's own producer gives up on a record after three. */
   private static final long DEFAULT_MILLIS = 300_000;
 
   /** Adds the key to the settings of a relay. */
@@ -44,7 +44,7 @@ public record SendTimes(long maxAgeMillis) {
         "Maximum age of a send's time");
   }
 
-  /** What the relay's settings say. */
+  /** Reads the maximum age from the relay's settings. */
   public static SendTimes of(AbstractConfig settings) {
     return new SendTimes(settings.getLong(KEY));
   }
@@ -68,7 +68,10 @@ public record SendTimes(long maxAgeMillis) {
     return System.currentTimeMillis() > expiry ? null : original.timestamp();
   }
 
-  /** The same for a record of the CDC task. */
+  /**
+   * The timestamp to send now for a record of the CDC task, whose headers carry the expiry. Null
+   * stands for the present.
+   */
   public static @Nullable Long timestamp(Envelope.Original original, PriorHeaders noted) {
     return timestamp(
         original, noted.last(EXPIRY_NOTE) instanceof String note ? Long.parseLong(note) : NEVER);

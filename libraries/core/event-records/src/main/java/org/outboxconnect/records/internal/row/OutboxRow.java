@@ -3,8 +3,8 @@ package org.outboxconnect.records.internal.row;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One outbox row, from whichever relay, with what messages need to name it: {@code toString} holds
- * none of its content.
+ * One outbox row, from either relay. Its {@code toString} names the event for messages, and
+ * contains none of its content.
  */
 public interface OutboxRow {
 
