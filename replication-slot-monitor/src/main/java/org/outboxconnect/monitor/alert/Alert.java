@@ -24,7 +24,10 @@ final class Alert {
   /** Polls without a finding before an alert is resolved. */
   static final int POLLS_TO_RESOLVE = 3;
 
-  /** These never clear by themselves, or already include a waiting time, so one poll is enough. */
+  /**
+   * The kinds of finding that fire on the first poll. They never clear by themselves, or already
+   * include a waiting time.
+   */
   private static final Set<FindingKind> IMMEDIATE =
       Set.of(
           FindingKind.SLOT_LOST,

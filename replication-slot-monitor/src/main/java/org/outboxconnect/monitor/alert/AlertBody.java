@@ -20,7 +20,10 @@ final class AlertBody {
 
   private AlertBody() {}
 
-  /** JSON in the webhook's format. Without the monitor's URL, the runbook is a relative path. */
+  /**
+   * Formats a message as JSON in the webhook's format. Without the monitor's URL, the link to the
+   * runbook is a relative path.
+   */
   static String of(
       AlertMessage message, WebhookConfig.Format format, Instant sentAt, @Nullable URI monitor) {
     String path = message.finding().kind().runbook();

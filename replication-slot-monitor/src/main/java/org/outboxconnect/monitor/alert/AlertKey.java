@@ -11,8 +11,8 @@ import org.outboxconnect.monitor.verdict.FindingKind;
  * outage passes through several of them. Every other finding is a separate alert, so that an old
  * gap does not hide a new failure.
  *
- * @param subject what it is about
- * @param kind null for the delivery of a slot
+ * @param subject what the alert is about
+ * @param kind the kind of finding; null for the shared alert about a slot that does not deliver
  */
 record AlertKey(Subject subject, @Nullable FindingKind kind) {
 

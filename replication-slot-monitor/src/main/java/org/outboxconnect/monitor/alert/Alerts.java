@@ -22,7 +22,10 @@ public final class Alerts implements AutoCloseable {
 
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
-  /** Longer than the usual scrape intervals. */
+  /**
+   * How long after a scrape the metrics count as being scraped. This is longer than the usual
+   * scrape intervals.
+   */
   private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
 
   private final AlertMetrics metrics = new AlertMetrics();
@@ -33,17 +36,23 @@ public final class Alerts implements AutoCloseable {
   private final InstantSource clock;
   private volatile Instant scrapedAt = Instant.MIN;
 
-  /** Starts no thread until there is a message to send. */
+  /**
+   * Creates the alerts with the default thresholds. No thread starts until there is a message to
+   * send.
+   */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
     this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
   }
 
-  /** The same, with links to the runbooks that the monitor serves at this URL. */
+  /** Creates alerts that link to the runbooks that the monitor serves at the given URL. */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor) {
     this(webhooks, clock, monitor, Thresholds.DEFAULTS);
   }
 
-  /** The same, with these thresholds for the headroom alerts. */
+  /**
+   * Creates alerts that link to the monitor's runbooks, with the given thresholds for the headroom
+   * alerts.
+   */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor, Thresholds limits) {
     this(webhooks, clock, BACKOFF, monitor, limits);
   }

@@ -55,7 +55,7 @@ final class HeadroomAlerts {
     this.limits = limits;
   }
 
-  /** The poll with the headroom alerts of its server's slots. */
+  /** Returns the poll's result with the headroom findings of its server's slots added. */
   PollResult addTo(PollResult poll, List<SlotStatus> slots) {
     if (!poll.polled()) {
       return poll;

@@ -9,8 +9,8 @@ import org.outboxconnect.monitor.verdict.Severity;
 /**
  * The findings of one poll of a server.
  *
- * @param at when
- * @param server its name
+ * @param at the time of the poll
+ * @param server the server's name
  * @param polled whether the poll succeeded; if not, it has only findings about the server itself
  * @param findings most severe first
  */

@@ -24,7 +24,10 @@ final class Post {
 
   private final Duration timeout;
 
-  /** By default, an http:// request asks for an upgrade to HTTP/2, which some servers reject. */
+  /**
+   * The client uses HTTP/1.1. By default, an http:// request asks for an upgrade to HTTP/2, which
+   * some servers reject.
+   */
   private final HttpClient client =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
@@ -50,7 +53,10 @@ final class Post {
     }
   }
 
-  /** An exception from either supplier counts as a failure, so the delivery thread survives it. */
+  /**
+   * Posts the body to the address once. An exception from either supplier counts as a failure, so
+   * the delivery thread survives it.
+   */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {
       return outcome(exchange(request(address.get(), body.get())));
@@ -68,7 +74,10 @@ final class Post {
         .build();
   }
 
-  /** The client's own timeout covers only the headers, and a slow body could take forever. */
+  /**
+   * Sends the request and returns the status code, within the timeout. The client's own timeout
+   * covers only the headers, and a slow body could take forever.
+   */
   private int exchange(HttpRequest request)
       throws InterruptedException, ExecutionException, TimeoutException {
     CompletableFuture<HttpResponse<Void>> answer =

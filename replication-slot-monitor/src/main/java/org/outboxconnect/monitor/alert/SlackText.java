@@ -32,7 +32,10 @@ final class SlackText {
     };
   }
 
-  /** The ampersand first, so that no escape is escaped again. */
+  /**
+   * Escapes Slack's control characters. The ampersand is replaced first, so that no escape is
+   * escaped again.
+   */
   static String escape(String text) {
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
   }

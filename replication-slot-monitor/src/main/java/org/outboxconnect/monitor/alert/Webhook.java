@@ -59,7 +59,7 @@ final class Webhook implements AutoCloseable {
     return firing;
   }
 
-  /** Never waits for the network. */
+  /** Queues the messages that a poll causes for this webhook. Never waits for the network. */
   synchronized void see(PollResult pollResult, boolean isScraped) {
     boolean startsHeadroomAlerts =
         switch (config.headroomAlerts()) {
@@ -111,7 +111,10 @@ final class Webhook implements AutoCloseable {
     }
   }
 
-  /** Returns the number of consecutive failures after this attempt. */
+  /**
+   * Makes one attempt to deliver a message, and returns the number of consecutive failures after
+   * it.
+   */
   private int deliver(AlertMessage message, Post post, int failuresBefore)
       throws InterruptedException {
     Outcome outcome =

@@ -56,7 +56,10 @@ final class Arrivals implements AutoCloseable {
     expected.add(text, written);
   }
 
-  /** Called once the reader is at the end of the topic; it does not read earlier messages. */
+  /**
+   * Records that the reader is at the end of the topic. It does not read earlier messages, so they
+   * are no longer expected.
+   */
   void connected() {
     expected.forget();
     problem = null;

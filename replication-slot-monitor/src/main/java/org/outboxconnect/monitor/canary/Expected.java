@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 /** The messages that have not arrived yet, and the latency of the newest one that has. */
 final class Expected {
 
-  /** Bounds memory use and the comparisons per record. */
+  /**
+   * The maximum number of expected messages. It bounds memory use and the comparisons per record.
+   */
   private static final int MOST = 20;
 
   private final Deque<Message> messages = new ArrayDeque<>();

@@ -40,7 +40,10 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
   }
 
-  /** Rereads the settings each time, because a password in them may have changed. */
+  /**
+   * Creates a Kafka consumer. It rereads the settings each time, because a password in them may
+   * have changed.
+   */
   private Consumer<byte[], byte[]> consumer() throws IOException {
     Properties properties = new Properties();
     try (Reader file = Files.newBufferedReader(config.propertiesFile())) {
@@ -66,7 +69,7 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
     consumer.assign(partitions);
     consumer.seekToEnd(partitions);
-    partitions.forEach(partition -> consumer.position(partition, PATIENCE)); // or throws
+    partitions.forEach(partition -> consumer.position(partition, PATIENCE)); // may throw
     arrivals.connected();
     while (!arrivals.isClosed(Duration.ZERO)) {
       consumer.poll(POLL).forEach(this::see);
@@ -79,7 +82,10 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
   }
 
-  /** A client exception's message can contain settings, so only its class name is reported. */
+  /**
+   * Describes a failure. A client exception's message can contain settings, so only its class name
+   * is reported.
+   */
   private static String describe(Exception failure) {
     return failure instanceof IOException && failure.getMessage() != null
         ? failure.getMessage()

@@ -10,7 +10,10 @@ import org.outboxconnect.monitor.sample.Lsn;
 /** The messages that one slot hasn't confirmed yet. Not thread-safe. */
 final class Pending {
 
-  /** Bounds memory use while nothing is confirmed; the oldest and newest messages suffice. */
+  /**
+   * The maximum number of pending messages. It bounds memory use while nothing is confirmed; the
+   * oldest and newest messages suffice.
+   */
   private static final int MOST = 100;
 
   private final Deque<Message> messages = new ArrayDeque<>();
@@ -25,7 +28,10 @@ final class Pending {
     messages.addLast(new Message(position, written));
   }
 
-  /** Records a poll. The poll's time is an upper bound on when the messages were confirmed. */
+  /**
+   * Removes the messages up to the slot's confirmed LSN, and records how long the newest of them
+   * took. The poll's time is an upper bound on when they were confirmed.
+   */
   void confirm(Lsn confirmed, Instant seen) {
     Message newest = null;
     while (!messages.isEmpty() && messages.getFirst().position().compareTo(confirmed) <= 0) {
@@ -56,7 +62,10 @@ final class Pending {
     return oldest == null ? null : oldest.written();
   }
 
-  /** Returns zero if {@code from} is null or the clock was set back. */
+  /**
+   * Returns the time between two instants, or zero if {@code from} is null or the clock was set
+   * back.
+   */
   static Duration age(@Nullable Instant from, Instant to) {
     return from == null || to.isBefore(from) ? Duration.ZERO : Duration.between(from, to);
   }

@@ -65,7 +65,7 @@ public final class SlotCanary implements AutoCloseable {
    * @param server name of the server in the configuration
    * @param config what to write, and which slots must confirm it
    * @param writer writes on the connection of the poller
-   * @param clock the monitor's
+   * @param clock the monitor's clock
    */
   public static SlotCanary of(
       String server, CanaryConfig config, MessageWriter writer, InstantSource clock) {
@@ -103,7 +103,8 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Other slots would also receive a message, so by default the canary only records the end of WAL.
+   * Starts a measurement. By default it only records the end of WAL, because other slots would also
+   * receive a message.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();
@@ -116,7 +117,7 @@ public final class SlotCanary implements AutoCloseable {
 
   private void write(Instant now) {
     String text = Token.next();
-    arrivals.expect(text, now); // before it can arrive
+    arrivals.expect(text, now); // register it before it can arrive
     Reading<Lsn> position = writer.emit(config.prefix(), text);
     if (position instanceof Reading.Unknown<Lsn> unknown) {
       writeProblem = "The message could not be written: " + unknown.detail();

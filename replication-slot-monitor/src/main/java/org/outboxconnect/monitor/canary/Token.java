@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  */
 final class Token {
 
-  private static final String BEGINNING = "canary"; // with 36 characters of a UUID: 42
+  private static final String BEGINNING = "canary"; // plus a UUID's 36 characters makes 42
 
   private Token() {}
 

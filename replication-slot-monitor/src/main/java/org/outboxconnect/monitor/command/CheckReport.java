@@ -92,7 +92,7 @@ record CheckReport(CheckState state, String text, List<String> performance) {
     };
   }
 
-  /** For example {@code orders/public.outbox events_parked}. */
+  /** Names a finding and its subject, for example {@code orders/public.outbox events_parked}. */
   static String label(Finding finding) {
     Subject subject = finding.subject();
     return "%s%s %s"
@@ -137,7 +137,7 @@ record CheckReport(CheckState state, String text, List<String> performance) {
     return all.isEmpty() ? "no slots, and no outbox in this database" : all;
   }
 
-  /** The one line that a plugin prints. */
+  /** Formats the report as the one line that a plugin prints. */
   String line() {
     String plain = text.replaceAll("\\s+", " ").replace('|', '/');
     String shown = plain.length() > LONGEST_TEXT ? plain.substring(0, LONGEST_TEXT) + "…" : plain;

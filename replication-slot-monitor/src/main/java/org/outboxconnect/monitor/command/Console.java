@@ -25,7 +25,10 @@ record Console(
     return terminal && !refused && !"dumb".equals(environment.get("TERM"));
   }
 
-  /** From Java 22, a console can exist without a terminal, so this calls {@code isTerminal}. */
+  /**
+   * Whether the program runs in a terminal. From Java 22, a console can exist without one, so this
+   * calls the console's {@code isTerminal}.
+   */
   @SuppressWarnings("SystemConsoleNull") // null without a terminal before Java 22
   private static boolean isTerminal() {
     java.io.Console console = System.console();

@@ -60,8 +60,8 @@ public final class Main implements Callable<Integer> {
   private final Program program;
   private List<String> secrets = List.of();
 
-  // Filled by methods, because picocli would discard the values given before the command name.
-  // The methods need an explicit order, since reflection returns them in any order.
+  // These sets are filled by methods, because picocli would discard the values given before the
+  // command name. The methods need an explicit order, since reflection returns them in any order.
   private final Set<String> connect = new LinkedHashSet<>();
   private final Set<String> connectors = new LinkedHashSet<>();
 
@@ -137,7 +137,9 @@ public final class Main implements Callable<Integer> {
     return console.out().checkError() ? notPrinted(code, check) : code;
   }
 
-  /** The result could not be printed, so the exit code must not indicate success. */
+  /**
+   * Returns the exit code for a result that could not be printed, which must not indicate success.
+   */
   private int notPrinted(int code, boolean check) {
     if (!check) {
       return Math.max(code, ExitCode.NOT_PRINTED);
@@ -180,7 +182,10 @@ public final class Main implements Callable<Integer> {
     throw fault;
   }
 
-  /** Nagios reads one line from stdout. */
+  /**
+   * Prints why a command cannot run, and returns the exit code. For {@code check}, it prints one
+   * line to stdout, where Nagios reads it.
+   */
   private int refuse(String message, boolean check) {
     String why = masked(message);
     if (!check) {
@@ -192,18 +197,21 @@ public final class Main implements Callable<Integer> {
     return report.state().exitCode();
   }
 
-  /** Errors quote arguments, or the value of an argument such as {@code --config=…}. */
+  /**
+   * Masks the arguments that may contain a password. Errors quote arguments, or the value of an
+   * argument such as {@code --config=…}.
+   */
   private String masked(String message) {
     String masked = message;
     for (String argument : secrets) {
       String value = argument.replaceFirst("^--?[\\w-]+=", "");
-      // A path has no doubled slashes.
+      // An argument that was parsed as a path is quoted without its doubled slashes.
       masked = masked.replace(value, "…").replace(value.replaceAll("/+", "/"), "…");
     }
     return masked;
   }
 
-  /** Runs without a command: as {@code run} does. */
+  /** Executes {@code run}, which is the default if no command is given. */
   @Override
   public Integer call() {
     return run();

@@ -73,7 +73,7 @@ final class Perfdata {
     }
   }
 
-  /** Bytes per second, for which Nagios has no unit. */
+  /** The growth of the retained WAL in bytes per second, for which Nagios has no unit. */
   private static @Nullable Double growth(SlotPoint first, SlotPoint last) {
     Long from = first.retained();
     Long to = last.retained();

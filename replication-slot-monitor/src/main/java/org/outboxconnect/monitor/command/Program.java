@@ -22,7 +22,10 @@ class Program {
 
   private static final Logger LOG = System.getLogger(Program.class.getName());
 
-  /** Longer than the timeouts of a connection and a poll. */
+  /**
+   * How long to wait for the polls, in addition to the poll interval. This is longer than the
+   * timeouts of a connection and a poll.
+   */
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(20);
 
   private final InstantSource clock = InstantSource.system();

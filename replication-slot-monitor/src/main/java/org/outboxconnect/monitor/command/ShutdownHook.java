@@ -11,7 +11,10 @@ final class ShutdownHook implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(ShutdownHook.class.getName());
 
-  /** Less than the 10 seconds that container runtimes give between SIGTERM and SIGKILL. */
+  /**
+   * How long shutdown waits for resources to close. This is less than the 10 seconds that container
+   * runtimes give between SIGTERM and SIGKILL.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(8);
 
   private final CountDownLatch told = new CountDownLatch(1);

@@ -53,7 +53,7 @@ final class WatchCommand extends PollCommand {
         : ExitCode.NOT_READ;
   }
 
-  /** Returns false once the output can no longer be written. */
+  /** Prints the table, and returns false once the output can no longer be written. */
   private static boolean print(String table, Console console) {
     PrintStream out = console.out();
     out.println(console.terminal() ? CLEAR + table : table);

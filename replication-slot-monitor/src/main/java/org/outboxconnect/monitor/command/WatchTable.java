@@ -105,7 +105,7 @@ final class WatchTable {
     return time == null ? UNKNOWN : Human.time(time);
   }
 
-  /** A lost or missing slot has no time to exhaustion. */
+  /** Formats a slot's time to exhaustion. A lost or missing slot has none. */
   private static String left(SlotAssessment slot) {
     SlotSample sample = slot.sample();
     Forecast forecast = slot.forecast();

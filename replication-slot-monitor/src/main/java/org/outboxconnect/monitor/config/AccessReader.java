@@ -22,14 +22,17 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Declares and reads a server's URL, user and password. No problem quotes a value. */
+/** Declares and reads a server's URL, user and password. Its error messages never quote a value. */
 final class AccessReader {
 
   private static final String ANY_URL = "jdbc:postgresql:";
   private static final Result INVALID = new Result(new ServerAccess(ANY_URL, "", () -> ""), "");
   private static final Pattern SECRET = Pattern.compile("(?i)passw|secret|token|credential|arg$");
 
-  /** A plugin's properties are unknown, but secrets and misspelled TLS settings stay refused. */
+  /**
+   * The URL parameters that are checked even with a driver plugin. A plugin's properties are
+   * unknown, but secrets and misspelled TLS settings are still rejected.
+   */
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");
 
@@ -102,7 +105,10 @@ final class AccessReader {
     }
   }
 
-  /** The driver would quote a URL that it cannot parse, and ignore a misspelled parameter. */
+  /**
+   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. The driver
+   * would quote a URL that it cannot parse, and ignore a misspelled parameter.
+   */
   private static void requireUsable(DatabaseUrl database, boolean quoteNames) {
     String url = database.jdbcUrl();
     DriverLog.silence();

@@ -47,7 +47,7 @@ public record Arguments(@Nullable String url, List<String> connect, List<String>
     input.variables.put(Input.PREFIX + variable, new Input.Variable(value, option));
   }
 
-  /** Omits the URLs, which may contain passwords. */
+  /** Lists only the connectors, because the URLs may contain passwords. */
   @Override
   public String toString() {
     return "Arguments" + connectors;

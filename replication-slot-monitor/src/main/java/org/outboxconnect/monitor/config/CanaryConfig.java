@@ -10,13 +10,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param interval time between two measurements
  * @param slots slots that have to confirm the position
- * @param prefix of a logical decoding message that marks the position; empty to write nothing
+ * @param prefix the prefix of a logical decoding message that marks the position; empty to write
+ *     nothing
  * @param kafka how to check its arrival in Kafka; null to check only the slot
  */
 public record CanaryConfig(
     Duration interval, Set<String> slots, String prefix, @Nullable Kafka kafka) {
 
-  /** Copies. */
+  /** Copies the set of slots. */
   public CanaryConfig {
     slots = Set.copyOf(slots);
   }

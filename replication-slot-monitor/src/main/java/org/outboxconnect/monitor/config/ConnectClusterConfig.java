@@ -25,14 +25,14 @@ public record ConnectClusterConfig(
     @Nullable Restart restart,
     List<ServerConfig> discoverFor) {
 
-  /** Copies. */
+  /** Copies the lists. */
   public ConnectClusterConfig {
     urls = List.copyOf(urls);
     connectors = List.copyOf(connectors);
     discoverFor = List.copyOf(discoverFor);
   }
 
-  /** Without discovery. */
+  /** Creates a cluster that monitors only the listed connectors, without discovery. */
   public ConnectClusterConfig(
       String name,
       List<URI> urls,
@@ -53,7 +53,7 @@ public record ConnectClusterConfig(
   /**
    * A connector and its slot.
    *
-   * @param name of the connector
+   * @param name the connector's name
    * @param server name of a {@link ServerConfig}
    * @param slot its slot there; null if it has none, or if its settings name it
    */

@@ -21,7 +21,10 @@ final class Input {
 
   private static final Pattern INDEX = Pattern.compile("(?<=_)\\d{1,3}(?=_|$)");
 
-  /** Kubernetes sets these in every pod if a service is named {@code outbox-monitor}. */
+  /**
+   * Matches the variables that Kubernetes sets in every pod if a service is named
+   * {@code outbox-monitor}. They are ignored.
+   */
   private static final Pattern SERVICE_LINK =
       Pattern.compile(
           PREFIX
@@ -81,7 +84,10 @@ final class Input {
     return INDEX.matcher(generic).replaceAll(zero -> indexes.find() ? indexes.group() : "0");
   }
 
-  /** A known variable stays unused only if its list has no item with the previous index. */
+  /**
+   * Reports the known variables that no reader used. That happens only if a variable's list has no
+   * item with the previous index.
+   */
   void reportUnusedVariables() {
     variables.forEach(
         (name, variable) -> {

@@ -52,7 +52,7 @@ public record MonitorConfig(
         listen.url());
   }
 
-  /** Copies. */
+  /** Copies the lists. */
   public MonitorConfig {
     servers = List.copyOf(servers);
     connectClusters = List.copyOf(connectClusters);
@@ -68,7 +68,8 @@ public record MonitorConfig(
   public record Listen(String host, int port) {
 
     /**
-     * A wildcard address is replaced by the machine's name, as far as that is known without DNS.
+     * Returns the URL of this address. A wildcard address is replaced by the machine's name, as far
+     * as that is known without DNS.
      */
     URI url() {
       String name =

@@ -20,7 +20,10 @@ record SecretFile<T>(String setting, Path file, ValueSyntax<T> syntax) implement
 
   private static final int MAX_BYTES = 64 << 10;
 
-  /** Throws {@link UncheckedIOException} if the file is unreadable or its content is invalid. */
+  /**
+   * Reads the secret. Throws {@link UncheckedIOException} if the file is unreadable or its content
+   * is invalid.
+   */
   @Override
   public T get() {
     try {

@@ -252,7 +252,10 @@ final class Section {
     return prefix + key.toUpperCase(Locale.ROOT).replace("]", "").replaceAll("[-.\\[]", "_");
   }
 
-  /** A key whose lines are all commented out has an empty string as its value. */
+  /**
+   * Whether a YAML node has no content. A key whose lines are all commented out has an empty string
+   * as its value.
+   */
   static boolean isEmpty(@Nullable Object node) {
     return node == null || node.equals("") || node.equals(List.of());
   }

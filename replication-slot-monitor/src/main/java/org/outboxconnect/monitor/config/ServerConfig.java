@@ -29,7 +29,7 @@ public record ServerConfig(
     Duration walDirectoryInterval,
     @Nullable CanaryConfig canary) {
 
-  /** Copies. */
+  /** Copies the list of outboxes. */
   public ServerConfig {
     outboxes = List.copyOf(outboxes);
   }

@@ -7,11 +7,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which slots of a server to show. A slot is shown if it is expected, or if a pattern of {@code
- * include} matches its whole name and none of {@code exclude} does.
+ * Which slots of a server to show. A slot is shown if it is expected, or if a pattern of
+ * {@code include} matches its whole name and none of {@code exclude} does.
  *
  * @param include patterns in which {@code *} stands for any characters
- * @param exclude the same
+ * @param exclude patterns of the same form
  * @param expected names of slots that must be there
  */
 public record SlotSelection(List<String> include, List<String> exclude, Set<String> expected) {
@@ -19,7 +19,7 @@ public record SlotSelection(List<String> include, List<String> exclude, Set<Stri
   /** Every slot, none of them expected. */
   public static final SlotSelection ALL = new SlotSelection(List.of("*"), List.of(), Set.of());
 
-  /** Copies. */
+  /** Copies the collections. */
   public SlotSelection {
     include = List.copyOf(include);
     exclude = List.copyOf(exclude);

@@ -8,8 +8,9 @@ import org.outboxconnect.monitor.verdict.Severity;
 /**
  * Where alerts are posted.
  *
- * @param name for logs and metrics; unique
- * @param url read for each request; a secret, because it often holds a token
+ * @param name the webhook's unique name in logs and metrics
+ * @param url the endpoint, which is read for each request; it is a secret, because it often holds a
+ *     token
  * @param format of the body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval after how long an alert that persists is sent again
@@ -23,7 +24,7 @@ public record WebhookConfig(
     Duration repeatInterval,
     HeadroomMode headroomAlerts) {
 
-  /** With the default for headroom alerts. */
+  /** Creates a webhook with the default mode for headroom alerts. */
   public WebhookConfig(
       String name, Supplier<URI> url, Format format, Severity minimum, Duration repeatInterval) {
     this(name, url, format, minimum, repeatInterval, HeadroomMode.AUTO);

@@ -41,7 +41,10 @@ final class YamlFile {
   private static final String VALID = "valid YAML, one document, no tags";
   private static final String PLAIN = "YAML without anchors and aliases";
 
-  /** Replaces the parser's messages, which quote the file and so may reveal a password. */
+  /**
+   * The hint for a syntax error. It replaces the parser's messages, which quote the file and so may
+   * reveal a password.
+   */
   private static final String HINT =
       "indent with spaces, not tabs; quote values that start with * & ! | > % @ ` or contain"
           + " \": \" or \" #\"";

@@ -52,10 +52,10 @@ final class ClusterWatch implements AutoCloseable {
   /**
    * One poll of a connector.
    *
-   * @param slot as configured, or else from the connector's settings
+   * @param slot the connector's slot as configured, or else from the connector's settings
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
-   * @param ended the same after the last request
+   * @param ended {@link System#nanoTime} after the last request
    */
   record Result(
       @Nullable String slot,

@@ -67,7 +67,7 @@ public final class ConnectClusters implements AutoCloseable {
         .build();
   }
 
-  /** The connectors of a configured server. */
+  /** Returns the connectors of a configured server. */
   public SlotConnectors of(String server) {
     return new SlotConnectors(server, clusters);
   }

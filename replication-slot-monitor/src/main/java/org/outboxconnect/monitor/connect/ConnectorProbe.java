@@ -39,9 +39,11 @@ final class ConnectorProbe {
   }
 
   /**
-   * Requests the configuration first: a worker that has lost its group cannot serve it, so the
-   * client fails over instead of accepting that worker's stale status. Requests the offsets last,
-   * so that a slot that was read earlier does not appear to be ahead of them.
+   * Polls one connector.
+   *
+   * <p>It requests the configuration first: a worker that has lost its group cannot serve it, so
+   * the client fails over instead of accepting that worker's stale status. It requests the offsets
+   * last, so that a slot that was read earlier does not appear to be ahead of them.
    */
   Reading<ConnectSample> read(String connector) {
     TimeLeft time = TimeLeft.of(TIMEOUT);

@@ -42,7 +42,10 @@ record ConnectorSettings(ConnectorModel model) {
     return model.slot().isEmpty() || ConnectorModel.isReference(model.slot()) ? null : model.slot();
   }
 
-  /** Compares as text. Connectors of different classes compete for a slot too. */
+  /**
+   * Whether both connectors name the same slot, host and port, compared as text. The class is
+   * ignored, because connectors of different classes compete for a slot too.
+   */
   boolean hasSameSlotAs(ConnectorSettings other) {
     return !model.slot().isEmpty()
         && List.of(model.slot(), model.host(), model.port())
@@ -64,14 +67,17 @@ record ConnectorSettings(ConnectorModel model) {
         .filter(
             each ->
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
-        // The newest commit or, before the first commit, the newest change.
+        // Take the LSN of the newest commit or, before the first commit, of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
         .filter(lsn -> lsn > 0) // OutboxCdcSource stores 0 with its first fallback rows
         .findFirst()
         .map(Lsn::new);
   }
 
-  /** The filters of {@code PostgresConnector}; null for any other. */
+  /**
+   * The settings that decide what a {@code PostgresConnector} captures; null for any other
+   * connector.
+   */
   @Nullable Capture capture() {
     return model.isDebezium()
         ? new Capture(

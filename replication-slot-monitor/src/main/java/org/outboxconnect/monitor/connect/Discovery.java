@@ -24,7 +24,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * host, port and database count: on a shared cluster, other services use the same slot names and
  * the same placeholders. The connector of a one-table setup can also be identified by its offset.
  *
- * @param connectors those that certainly belong to a monitored database
+ * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
  * @param foundNone whether the listing has no connector that could belong to one
  */

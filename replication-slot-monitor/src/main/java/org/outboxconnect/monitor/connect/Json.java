@@ -27,7 +27,7 @@ record Json(@Nullable String text, Map<String, Json> fields) {
 
   static final Json EMPTY = new Json(null, Map.of());
 
-  /** Of this field, only the cause is kept. */
+  /** The name of the field that holds a stack trace. Only the trace's cause is kept. */
   static final String TRACE = "trace";
 
   private static final JsonFactory FACTORY = new JsonFactory();

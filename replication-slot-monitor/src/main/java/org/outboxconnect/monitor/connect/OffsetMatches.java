@@ -26,7 +26,10 @@ final class OffsetMatches {
   private final Map<String, ServerSample> samples = new ConcurrentHashMap<>();
   private final Set<Match> matches = new HashSet<>();
 
-  /** A match ends when the connector is given another address or slot. */
+  /**
+   * A connector that was matched to a server. The match ends when the connector is given another
+   * address or slot.
+   */
   private record Match(String server, String connector, List<String> target) {
     Match(String server, String connector, ConnectorModel settings) {
       this(
@@ -52,7 +55,8 @@ final class OffsetMatches {
   }
 
   /**
-   * Looks for the connector of each slot that has none yet. It accepts none of several that fit.
+   * Looks for the connector of each slot that has none yet. If several connectors fit, it accepts
+   * none.
    *
    * @param known the connectors that are already identified
    * @return whether there is a new match

@@ -29,7 +29,10 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  */
 final class RestClient {
 
-  /** Enough for a listing of several hundred connectors; a larger one must not exhaust the heap. */
+  /**
+   * The maximum size of a response. It is enough for a listing of several hundred connectors, and
+   * keeps a larger one from exhausting the heap.
+   */
   private static final long MAX_BYTES = 4L << 20;
 
   private final HttpClient http;
@@ -37,7 +40,7 @@ final class RestClient {
   private final @Nullable Login login;
   private int preferred;
 
-  /** Requires at least one worker. */
+  /** Creates a client for the given workers, of which there must be at least one. */
   RestClient(HttpClient http, List<URI> workers, @Nullable Login login) {
     this.http = http;
     this.workers = List.copyOf(workers);
@@ -89,7 +92,10 @@ final class RestClient {
     }
   }
 
-  /** The worker that answered last. The configuration allows no login in its URL. */
+  /**
+   * The URL of the worker that answered last. It contains no login, because the configuration
+   * allows none.
+   */
   String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");
   }
@@ -130,7 +136,10 @@ final class RestClient {
         false, Reading.unknown(reason, "worker [%s]: %s".formatted(worker, detail)));
   }
 
-  /** Omits the body, because a configuration or stack trace in it may contain secrets. */
+  /**
+   * Describes an HTTP error status. It omits the body, because a configuration or stack trace in it
+   * may contain secrets.
+   */
   private static Reading<byte[]> error(int status) {
     String cause =
         switch (status) {

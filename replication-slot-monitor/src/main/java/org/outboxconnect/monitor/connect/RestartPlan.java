@@ -18,7 +18,7 @@ final class RestartPlan {
 
   /** What to do now. */
   enum Step {
-    /** Nothing. */
+    /** Do nothing until the next poll. */
     WAIT,
     /** Restart the task, then call {@link RestartPlan#restarted}. */
     RESTART,

@@ -47,7 +47,7 @@ final class TaskRestarter {
    *
    * @param sample the connector's latest sample
    * @param objection why none of its tasks may be restarted; empty if they may
-   * @param now by the monitor's clock
+   * @param now the current time by the monitor's clock
    */
   void consider(ConnectSample sample, Optional<String> objection, Instant now) {
     boolean failed = sample.tasks().stream().anyMatch(Task::isFailed);

@@ -13,7 +13,7 @@ record TimeLeft(long endNanos) {
     return new TimeLeft(System.nanoTime() + time.toNanos());
   }
 
-  /** Never negative. */
+  /** The nanoseconds until the deadline; never negative. */
   long nanos() {
     return Math.max(0, endNanos - System.nanoTime());
   }

@@ -36,7 +36,7 @@ public final class FileTrouble {
     return systemText(failure);
   }
 
-  /** As {@link #text}, for a file that was to be read. */
+  /** Describes a failure like {@link #text}, in words that fit a file that was to be read. */
   public static String whenReading(IOException failure) {
     if (failure instanceof AccessDeniedException) {
       return "not readable by this user";
@@ -44,7 +44,9 @@ public final class FileTrouble {
     return failure instanceof NoSuchFileException ? "no such file" : text(failure);
   }
 
-  /** The operating system's messages begin with a capital letter. */
+  /**
+   * Returns the reason that the operating system gave. Its messages begin with a capital letter.
+   */
   private static String systemText(Exception failure) {
     String said =
         failure instanceof FileSystemException system ? system.getReason() : failure.getMessage();

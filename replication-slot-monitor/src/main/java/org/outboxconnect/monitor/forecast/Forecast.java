@@ -25,7 +25,7 @@ public record Forecast(
     boolean batchExceedsRoom) {
 
   /**
-   * Forecasts.
+   * Computes the forecast from a slot's headroom and the server's WAL load.
    *
    * @param stuck whether the slot is not catching up
    */

@@ -14,23 +14,23 @@ import org.outboxconnect.monitor.sample.WalDirectory;
 /**
  * How much a slot may still retain, as the smallest of the known limits in bytes and in time.
  *
- * @param room in bytes; null if no such limit is known, although one may exist
- * @param time until a limit on inactive slots applies; null if there is none
+ * @param room the headroom in bytes; null if no such limit is known, although one may exist
+ * @param time the time until a limit on inactive slots applies; null if there is none
  */
 public record Headroom(@Nullable Room room, @Nullable Time time) {
 
   /**
    * A limit in bytes.
    *
-   * @param limit which
-   * @param bytes how much WAL may be written until then; never negative
+   * @param limit which limit it is
+   * @param bytes how much WAL may be written until the limit is reached; never negative
    */
   public record Room(Limit limit, long bytes) {}
 
   /**
    * A limit in time.
    *
-   * @param limit which
+   * @param limit which limit it is
    * @param left how long the slot may stay without a consumer from now on; never negative
    * @param running whether the time is counting down, because the slot is inactive
    */
@@ -38,7 +38,10 @@ public record Headroom(@Nullable Room room, @Nullable Time time) {
 
   private static final Headroom NONE = new Headroom(null, null);
 
-  /** The server rounds its value to segments, so less than two segments counts as no headroom. */
+  /**
+   * A {@code safe_wal_size} below this many segments counts as no headroom, because the server
+   * rounds that value to segments.
+   */
   private static final int ROUNDED_SEGMENTS = 2;
 
   /**

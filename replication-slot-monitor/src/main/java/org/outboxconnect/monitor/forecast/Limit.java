@@ -13,7 +13,7 @@ public enum Limit {
   /** A cloud provider's policy that drops inactive slots. */
   PROVIDER_RULE;
 
-  /** Lower case, for outputs. */
+  /** The constant's name in lower case, for output. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -12,7 +12,10 @@ import org.outboxconnect.monitor.sample.WalSender;
 /** The processes that have recently held a slot, in order. Not thread-safe. */
 final class ConsumerSessions {
 
-  /** Bounds the memory however often consumers come and go. */
+  /**
+   * The maximum number of recorded sessions. It bounds memory use however often consumers
+   * reconnect.
+   */
   private static final int MOST = 64;
 
   private final Deque<Session> sessions = new ArrayDeque<>();

@@ -10,8 +10,8 @@ import org.outboxconnect.monitor.sample.ServerSample;
  * Detects that a server was replaced or rewound since earlier polls, so that its LSNs are not
  * comparable with theirs.
  *
- * @param systemIdentifier null if unknown
- * @param timeline null if unknown
+ * @param systemIdentifier the server's system identifier; null if unknown
+ * @param timeline its timeline; null if unknown
  * @param head its end of WAL
  */
 record Continuity(@Nullable Long systemIdentifier, @Nullable Integer timeline, Lsn head) {

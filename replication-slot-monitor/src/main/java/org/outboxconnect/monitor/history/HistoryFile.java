@@ -30,7 +30,7 @@ public final class HistoryFile {
 
   private final Path file;
 
-  /** In an existing folder; the file itself need not exist. */
+  /** Uses the given file. Its directory must exist, but the file itself need not. */
   public HistoryFile(Path file) {
     this.file = file;
   }

@@ -33,7 +33,7 @@ final class LastChange<T> {
     return value;
   }
 
-  /** Null before the first poll. */
+  /** The time of the poll at which the value last changed; null before the first poll. */
   @Nullable Instant since() {
     return since;
   }

@@ -70,7 +70,7 @@ final class MinutePositions {
     return Optional.empty();
   }
 
-  /** The oldest recorded minute. Requires at least one. */
+  /** The oldest recorded minute; empty if there is none. */
   Optional<Instant> oldest() {
     return size == 0
         ? Optional.empty()

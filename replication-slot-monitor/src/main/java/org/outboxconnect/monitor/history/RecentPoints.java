@@ -20,12 +20,12 @@ final class RecentPoints {
   /** How long points are kept: 15 minutes, plus the 15 minutes before them for comparison. */
   private static final Duration WINDOW = Duration.ofMinutes(30);
 
-  /** Bounds memory use at any poll interval. */
+  /** The maximum number of points. It bounds memory use at any poll interval. */
   private static final int MOST = 256;
 
   private final Deque<SlotPoint> points = new ArrayDeque<>();
 
-  /** Adds the newest; its time is after that of all others. */
+  /** Adds a point, which must be later than all others, and drops those that are too old. */
   void add(SlotPoint point) {
     points.addLast(point);
     Instant from = point.at().minus(WINDOW);
@@ -95,7 +95,10 @@ final class RecentPoints {
     return before == null || now == null ? Optional.empty() : Optional.of(now - before);
   }
 
-  /** The points of a window, with the last one before it, where the window begins. */
+  /**
+   * The points of the last {@code window}, starting with the last point at or before the window's
+   * start.
+   */
   private List<SlotPoint> ofLast(Duration window) {
     Instant from = newest().at().minus(window);
     Instant begin =

@@ -13,8 +13,8 @@ import org.outboxconnect.monitor.sample.Lsn;
 
 /**
  * The part of a history that survives a monitor restart: about 12 kB, plus 70 bytes per slot. It
- * includes only the tracked values that remain valid across the downtime: if a position is
- * unchanged, it did not move, and the slot was not used.
+ * includes only the tracked values that remain valid across the downtime: if a position is the same
+ * after the restart, it did not move in between, and the slot was not used.
  */
 record SavedHistory(Continuity server, MinutePositions minutes, Map<String, TrackedValues> slots) {
 

@@ -79,7 +79,7 @@ public final class ServerHistory implements LagSource {
     }
     if (sample.takenAt().isBefore(lastLook.minus(CLOCK_STEP))) {
       events.put(Event.HISTORY_DROPPED, "the monitor's clock was set back");
-      roleChanged = null; // no time can be counted from there
+      roleChanged = null; // the earlier time is no longer comparable
     }
     return events;
   }

@@ -22,9 +22,9 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * including those of the archiver and the tables, and leaves the slot where the last checkpoint
  * saved it.
  *
- * @param startedAt of the server; null if unknown
- * @param statistics of the slot; null if unknown, or if this version does not reset them
- *     immediately
+ * @param startedAt when the server started; null if unknown
+ * @param statistics the slot's decoding statistics; null if unknown, or if this version does not
+ *     reset them immediately
  * @param countedSince when all of the server's statistics were last reset; null if unknown
  * @param confirmed the confirmed LSN; null if physical
  * @param keptFrom the oldest WAL retained for it; null if none is
@@ -75,7 +75,10 @@ record SlotFingerprint(
         && skips(before.confirmed);
   }
 
-  /** Without a write between the two polls, no event can have been skipped. */
+  /**
+   * Whether the new slot starts clearly beyond the old slot's confirmed LSN, or one of the two
+   * positions is unknown. Without a write between the two polls, no event can have been skipped.
+   */
   private boolean skips(@Nullable Lsn from) {
     return from == null || keptFrom == null || keptFrom.minus(from) > ServerHistory.RESIDUE_BYTES;
   }

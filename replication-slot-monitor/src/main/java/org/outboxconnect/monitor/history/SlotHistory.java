@@ -131,7 +131,7 @@ public final class SlotHistory {
     return sessions.seenAfter(lastLook.minus(window));
   }
 
-  /** The application names of those processes, where visible. */
+  /** The application names of the processes that {@link #sessions} counts, where visible. */
   public Set<String> applications(Duration window) {
     return sessions.applicationsAfter(lastLook.minus(window));
   }

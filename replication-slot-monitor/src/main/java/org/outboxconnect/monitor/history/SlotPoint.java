@@ -11,7 +11,7 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * A slot's WAL distances at one poll, in bytes. Each is null if the slot lacks it or a missing
  * privilege hides it.
  *
- * @param at when
+ * @param at the time of the poll
  * @param retained from the oldest retained WAL to the end of WAL
  * @param behind from what the consumer confirmed to what could be decoded
  * @param pinned from the oldest retained WAL to what the consumer confirmed

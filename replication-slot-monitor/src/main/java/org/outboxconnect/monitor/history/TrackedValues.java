@@ -23,7 +23,7 @@ final class TrackedValues {
 
   private static final long NO_BASELINE = -1;
 
-  /** What its consumer has confirmed. */
+  /** The LSN that the slot's consumer has confirmed. */
   final LastChange<Lsn> confirmed = new LastChange<>();
 
   /** The oldest WAL retained for the slot. */
@@ -32,16 +32,16 @@ final class TrackedValues {
   /** Whether the slot was active. */
   final LastChange<Boolean> active = new LastChange<>();
 
-  /** The process that held it. */
+  /** The ID of the process that held the slot. */
   final LastChange<Integer> pid = new LastChange<>();
 
   /** The time of the consumer's last status update, by the consumer's clock. */
   final LastChange<Instant> reply = new LastChange<>();
 
-  /** Whether the next checkpoint may remove its WAL. */
+  /** Whether the next checkpoint may remove the slot's WAL. */
   final LastChange<Boolean> unreserved = new LastChange<>();
 
-  /** Whether it was ahead of Kafka Connect's stored offset. */
+  /** Whether the slot was ahead of Kafka Connect's stored offset. */
   final LastChange<Boolean> ahead = new LastChange<>();
 
   /** Whether more rows were inserted than {@link #insertedBaseline}. */
@@ -53,7 +53,7 @@ final class TrackedValues {
   /** The confirmed LSN, while unconfirmed WAL exists. */
   final LastChange<Lsn> outstanding = new LastChange<>();
 
-  /** Whether it was inactive while Kafka Connect reported its connector as running. */
+  /** Whether the slot was inactive while Kafka Connect reported its connector as running. */
   final LastChange<Boolean> unused = new LastChange<>();
 
   /** The catalog_xmin of a physical slot, or 0, while its standby seems to lack a usable copy. */
@@ -62,7 +62,7 @@ final class TrackedValues {
   /** The insert count once the statistics had caught up with the last confirmation. */
   private long insertedBaseline = NO_BASELINE;
 
-  /** Bytes retained when {@link #restart} moved last. */
+  /** The bytes that were retained when {@link #restart} last moved. */
   private long retainedBaseline = NO_BASELINE;
 
   void add(ServerSample sample, SlotSample slot, SlotPoint point) {
@@ -106,7 +106,10 @@ final class TrackedValues {
     growing.see(retained > retainedBaseline + ServerHistory.RESIDUE_BYTES, now);
   }
 
-  /** A slot that has moved between two polls was in use, even if it was inactive at both. */
+  /**
+   * Whether the slot's position has changed since the previous poll. If so, the slot was in use,
+   * even if it was inactive at both polls.
+   */
   private boolean hasMoved(SlotSample slot) {
     boolean logical = slot.identity().logical();
     Lsn last = logical ? confirmed.value() : restart.value();

@@ -14,8 +14,8 @@ final class Health {
   private Health() {}
 
   /**
-   * Fails only if restarting the process would help. It ignores databases and slots, so that the
-   * monitor is not killed during an outage.
+   * Answers the liveness check, which fails only if restarting the process would help. It ignores
+   * databases and slots, so that the monitor is not killed during an outage.
    */
   static Response live(BooleanSupplier alive) {
     return alive.getAsBoolean()
@@ -23,7 +23,10 @@ final class Health {
         : Response.text(Response.UNAVAILABLE, "a polling thread has died or is hung");
   }
 
-  /** Succeeds if every server was polled successfully within three poll intervals. */
+  /**
+   * Answers the readiness check, which succeeds if every server was polled successfully within
+   * three poll intervals.
+   */
   static Response ready(StatusBoard board) {
     MonitorStatus status = board.get();
     List<String> missing =

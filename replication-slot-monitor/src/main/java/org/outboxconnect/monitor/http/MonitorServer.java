@@ -46,7 +46,7 @@ public final class MonitorServer implements AutoCloseable {
   /**
    * Binds the address without serving requests yet.
    *
-   * @param listen where; port 0 for any free one
+   * @param listen the address; port 0 for any free one
    * @throws ListenException if the address can't be used
    */
   public static MonitorServer bind(MonitorConfig.Listen listen) {
@@ -55,9 +55,9 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Binds and serves.
+   * Binds the address and starts serving.
    *
-   * @param listen where; port 0 for any free one
+   * @param listen the address; port 0 for any free one
    * @param board supplies the status for each request
    * @param alive whether the monitor is polling; called for each request
    * @param registry the metrics to serve; the board's metrics are added to it
@@ -104,7 +104,10 @@ public final class MonitorServer implements AutoCloseable {
     }
   }
 
-  /** Ages count up to now, even if no poll has changed the status for long. */
+  /**
+   * Returns the status with the current time. Ages then count up to now, even if no poll has
+   * changed the status for a long time.
+   */
   private static MonitorStatus at(MonitorStatus status, InstantSource clock) {
     return new MonitorStatus(
         clock.instant(),
@@ -147,7 +150,7 @@ public final class MonitorServer implements AutoCloseable {
     return threads;
   }
 
-  /** The port that is listened on. */
+  /** The port on which the server listens. */
   public int port() {
     return server.getAddress().getPort();
   }

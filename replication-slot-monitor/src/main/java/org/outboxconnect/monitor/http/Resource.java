@@ -9,7 +9,7 @@ interface Resource {
   /**
    * Answers {@code GET} and {@code HEAD}.
    *
-   * @param accept the header of that name; null if there is none
+   * @param accept the request's {@code Accept} header; null if there is none
    */
   Response answer(@Nullable String accept);
 }

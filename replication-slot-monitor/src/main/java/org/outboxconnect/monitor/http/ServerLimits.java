@@ -8,7 +8,7 @@ import java.util.Map;
  */
 final class ServerLimits {
 
-  /** By property; times in seconds. */
+  /** The default value of each system property. Times are in seconds. */
   static final Map<String, String> DEFAULTS =
       Map.of(
           "sun.net.httpserver.maxReqTime", "10",

@@ -5,7 +5,7 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 import org.outboxconnect.monitor.status.ConnectorStatus;
 
-/** Members of the objects of connectors and canaries. */
+/** Writes the JSON fields of connectors and canaries. */
 record ConnectJson(Fields fields) {
 
   void connector(ConnectorStatus connector) throws IOException {
@@ -19,7 +19,7 @@ record ConnectJson(Fields fields) {
         .count("task_restarts", connector.restarts());
   }
 
-  /** States stay in Connect's spelling. */
+  /** Writes a connector's sample. States keep Connect's spelling. */
   private void found(ConnectSample sample) throws IOException {
     fields
         .text("state", sample.state())

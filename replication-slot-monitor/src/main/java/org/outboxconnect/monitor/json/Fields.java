@@ -31,7 +31,7 @@ record Fields(JsonGenerator json) {
 
   Fields text(String name, @Nullable String value) throws IOException {
     json.writeFieldName(name);
-    json.writeString(value); // null for null
+    json.writeString(value); // writes null for a null value
     return this;
   }
 
@@ -69,7 +69,10 @@ record Fields(JsonGenerator json) {
     return number(name, value == null ? null : (Double) (value.toMillis() / MILLIS));
   }
 
-  /** JSON has no infinity, so it is written as null, and a sibling field marks it. */
+  /**
+   * Writes a number. JSON has no infinity, so that is written as null, and a sibling field marks
+   * it.
+   */
   Fields number(String name, @Nullable Double value) throws IOException {
     if (value == null || value.isInfinite() || value.isNaN()) {
       json.writeNullField(name);
@@ -97,7 +100,7 @@ record Fields(JsonGenerator json) {
     return this;
   }
 
-  /** An object, or null without a value. */
+  /** Writes a value as an object, or null if there is no value. */
   <T> Fields object(String name, @Nullable T value, Item<T> inner) throws IOException {
     if (value == null) {
       json.writeNullField(name);
@@ -115,7 +118,7 @@ record Fields(JsonGenerator json) {
     return this;
   }
 
-  /** An array of objects. */
+  /** Writes an array of objects. */
   <T> Fields objects(String name, List<T> values, Item<T> inner) throws IOException {
     return array(
         name,
@@ -131,7 +134,7 @@ record Fields(JsonGenerator json) {
     return array(name, values, json::writeString);
   }
 
-  /** Why a reading has no value: null if it has one. */
+  /** Writes why a reading has no value, or null if it has one. */
   Fields why(String name, @Nullable Reading<?> reading) throws IOException {
     Reading.Unknown<?> unknown = reading instanceof Reading.Unknown<?> none ? none : null;
     return object(

@@ -8,7 +8,7 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.status.OutboxStatus;
 
-/** Members of an outbox's object. */
+/** Writes the JSON fields of an outbox. */
 record OutboxJson(Fields fields) {
 
   void write(OutboxStatus outbox) throws IOException {

@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.status.Look;
 import org.outboxconnect.monitor.status.ProbeResult;
 import org.outboxconnect.monitor.status.ServerStatus;
 
-/** Members of a server's object. */
+/** Writes the JSON fields of a server. */
 record ServerJson(Fields fields, ServerStatus server) {
 
   void write(boolean stale) throws IOException {
@@ -81,7 +81,10 @@ record ServerJson(Fields fields, ServerStatus server) {
             found -> fields.count("files", found.files()).count("bytes", found.bytes()));
   }
 
-  /** The system identifier needs more digits than a number in JavaScript has. */
+  /**
+   * Writes the server's identity. The system identifier is a string, because it has more digits
+   * than a JavaScript number can hold.
+   */
   private void identity(ServerIdentity identity) throws IOException {
     fields
         .text("system_identifier", Long.toUnsignedString(identity.systemIdentifier()))

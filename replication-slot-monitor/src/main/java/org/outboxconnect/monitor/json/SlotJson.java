@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.status.SlotFigures;
 import org.outboxconnect.monitor.status.SlotStatus;
 import org.outboxconnect.monitor.verdict.Judgement;
 
-/** Members of a slot's object. */
+/** Writes the JSON fields of a slot. */
 record SlotJson(Fields fields, SlotStatus slot) {
 
   void writeWithTrend() throws IOException {

@@ -15,7 +15,10 @@ import org.outboxconnect.monitor.status.SlotStatus;
  */
 public final class StatusJson {
 
-  /** Grows when a member disappears or changes its meaning, not when one is added. */
+  /**
+   * The version of the JSON format. It increases when a member disappears or changes its meaning,
+   * not when one is added.
+   */
   public static final int SCHEMA_VERSION = 1;
 
   private static final JsonFactory FACTORY =
@@ -29,7 +32,7 @@ public final class StatusJson {
   /**
    * Writes the whole status as one object in UTF-8, and leaves the stream open.
    *
-   * @throws IOException if the stream refuses; part of the object may have been written
+   * @throws IOException if writing to the stream fails; part of the object may have been written
    */
   public static void writeSlots(MonitorStatus status, OutputStream out) throws IOException {
     try (JsonGenerator json = FACTORY.createGenerator(out)) {
@@ -68,7 +71,7 @@ public final class StatusJson {
   /**
    * Writes one slot as an object, without its trend.
    *
-   * @throws IOException if the generator's target refuses
+   * @throws IOException if writing to the generator's target fails
    */
   public static void writeSlot(JsonGenerator json, SlotStatus slot) throws IOException {
     json.writeStartObject();
@@ -79,7 +82,7 @@ public final class StatusJson {
   /**
    * Writes one outbox as an object.
    *
-   * @throws IOException if the generator's target refuses
+   * @throws IOException if writing to the generator's target fails
    */
   public static void writeOutbox(JsonGenerator json, OutboxStatus outbox) throws IOException {
     json.writeStartObject();

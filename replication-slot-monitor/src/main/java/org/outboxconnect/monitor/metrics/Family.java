@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a metric family.
  *
- * @param name as a scrape shows it, with {@code _total} and {@code _info}
+ * @param name the name as a scrape shows it, with {@code _total} and {@code _info}
  * @param type type in OpenMetrics
- * @param unit null if it has none
- * @param help a sentence without a full stop
+ * @param unit its unit; null if it has none
+ * @param help its help text, a sentence without a full stop
  * @param labels names of its labels, that of a state set included
  * @param lasting whether its series keep their last value while the status is stale
  */
@@ -26,7 +26,7 @@ record Family(
     List<String> labels,
     boolean lasting) {
 
-  /** Copies. */
+  /** Copies the list of labels. */
   Family {
     labels = List.copyOf(labels);
   }

@@ -56,22 +56,25 @@ final class Group<T> {
     this.stale = stale;
   }
 
-  /** A measured value. */
+  /** Adds a gauge for a measured value, which is omitted while the object is stale. */
   Group<T> gauge(String name, @Nullable Unit unit, String help, Value<T> value) {
     return numbers(family(MetricType.GAUGE, name, unit, help, false), value);
   }
 
-  /** A gauge that keeps its last value while the object is stale. */
+  /** Adds a gauge that keeps its last value while the object is stale. */
   Group<T> lasting(String name, @Nullable Unit unit, String help, Value<T> value) {
     return numbers(family(MetricType.GAUGE, name, unit, help, true), value);
   }
 
-  /** A counter of the monitor's or Connect's actions, which keeps its value while stale. */
+  /**
+   * Adds a counter of the monitor's or Connect's actions, which keeps its value while the object is
+   * stale.
+   */
   Group<T> lastingCounter(String name, String help, Value<T> value) {
     return numbers(family(MetricType.COUNTER, name, null, help, true), value);
   }
 
-  /** A count that the server keeps. */
+  /** Adds a counter for a count that the server keeps. */
   Group<T> counter(String name, @Nullable Unit unit, String help, Value<T> value) {
     return numbers(family(MetricType.COUNTER, name, unit, help, false), value);
   }
@@ -92,7 +95,7 @@ final class Group<T> {
     return new GaugeSnapshot(family.metadata(), points);
   }
 
-  /** A state set: 1 for the object's current state, and 0 for the others. */
+  /** Adds a state set: 1 for the object's current state, and 0 for the others. */
   Group<T> states(String name, String help, List<String> states, State<T> state) {
     Family family = family(MetricType.STATESET, name, null, help, true);
     return add(
@@ -112,7 +115,10 @@ final class Group<T> {
     return point.build();
   }
 
-  /** An info metric with facts as extra labels; omitted for an object whose facts are unknown. */
+  /**
+   * Adds an info metric with facts as extra labels. It is omitted for an object whose facts are
+   * unknown.
+   */
   Group<T> info(String name, String help, List<String> facts, Function<T, List<String>> values) {
     Family family =
         new Family(

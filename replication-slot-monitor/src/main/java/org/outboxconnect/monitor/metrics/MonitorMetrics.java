@@ -114,7 +114,10 @@ final class MonitorMetrics {
 
   private MonitorMetrics() {}
 
-  /** From the jar's manifest; classes in a folder have none. */
+  /**
+   * The monitor's version, from the jar's manifest. Classes in a directory have no manifest, so
+   * their version is unknown.
+   */
   private static String version() {
     return Optional.ofNullable(MonitorMetrics.class.getPackage().getImplementationVersion())
         .orElse("unknown");

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Values as numbers in base units; what is unknown stays null. */
+/** Converts values to numbers in base units. An unknown value stays null. */
 final class Numbers {
 
   private static final double MILLIS = 1e3;

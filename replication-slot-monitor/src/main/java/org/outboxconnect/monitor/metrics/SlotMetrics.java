@@ -146,7 +146,10 @@ final class SlotMetrics {
     return Optional.ofNullable(slot.assessment().sample());
   }
 
-  /** A slot that was invalidated for idleness counts as lost, regardless of its wal_status. */
+  /**
+   * The label of a slot's WAL status. A slot that was invalidated for idleness counts as lost,
+   * regardless of its wal_status.
+   */
   private static @Nullable String walStatus(SlotStatus slot) {
     return sample(slot)
         .map(found -> found.isLost() ? WalStatus.LOST : found.wal().status())

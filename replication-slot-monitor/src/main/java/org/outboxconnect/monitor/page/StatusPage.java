@@ -9,7 +9,7 @@ public final class StatusPage {
 
   private StatusPage() {}
 
-  /** Allows only the page's own style sheet and its tab icon. */
+  /** The content security policy, which allows only the page's own style sheet and its tab icon. */
   public static String contentSecurityPolicy() {
     return "default-src 'none'; style-src '%s'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         .formatted(Html.STYLE_HASH);

@@ -9,11 +9,12 @@ import java.util.TreeMap;
  * newest known one.
  *
  * @param type SQL type of the NULL that stands for it on older servers
- * @param expressions by the first {@code server_version_num} that has it
+ * @param expressions the column's SQL expressions, each keyed by the first
+ *     {@code server_version_num} that has it
  */
 record GatedColumn(String alias, String type, Map<Integer, String> expressions) {
 
-  /** The item of a SELECT list. */
+  /** Returns the column as an item of a SELECT list for this server version. */
   String on(int version) {
     Map.Entry<Integer, String> newest = new TreeMap<>(expressions).floorEntry(version);
     return (newest == null ? "NULL::" + type : newest.getValue()) + " AS " + alias;

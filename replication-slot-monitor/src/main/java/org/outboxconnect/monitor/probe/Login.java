@@ -23,7 +23,10 @@ final class Login {
 
   private Login() {}
 
-  /** Retries a rejected role without surrounding whitespace, which is usually unintended. */
+  /**
+   * Opens a session. If the server rejects a role name with surrounding whitespace, which is
+   * usually unintended, it retries without the whitespace.
+   */
   static Session to(ServerAccess server) throws SQLException {
     try {
       return to(server, server.user());
@@ -43,7 +46,7 @@ final class Login {
     String password = server.password().get();
     properties.setProperty("password", password);
     properties.setProperty("ApplicationName", APPLICATION);
-    properties.setProperty("connectTimeout", "5"); // seconds, as the next two
+    properties.setProperty("connectTimeout", "5"); // in seconds, like the next two
     properties.setProperty("loginTimeout", "5");
     properties.setProperty("socketTimeout", "10"); // the driver's default waits for ever
     properties.setProperty("tcpKeepAlive", "true");

@@ -13,7 +13,10 @@ import java.util.Set;
  */
 final class LostBackends {
 
-  /** Matches only our own backend: a pid can be reused, and a pooler can reassign a backend. */
+  /**
+   * The FROM and WHERE clauses that select one lost backend. They match only the monitor's own
+   * backend: a pid can be reused, and a pooler can reassign a backend.
+   */
   private static final String THIS_ONE =
       """
        FROM pg_catalog.pg_stat_activity
@@ -24,7 +27,10 @@ final class LostBackends {
 
   private static final String FIND = "SELECT pid" + THIS_ONE;
 
-  /** Waits for half a second; a stopped process terminates once it is resumed. */
+  /**
+   * Terminates the backend and waits up to half a second for it. A stopped process terminates once
+   * it is resumed.
+   */
   private static final String END =
       "SELECT pg_catalog.pg_terminate_backend(pid, 500) AS ended" + THIS_ONE;
 
@@ -33,8 +39,8 @@ final class LostBackends {
   /**
    * The server process of a session.
    *
-   * @param pid of its process
-   * @param start distinguishes it from a later process with that pid
+   * @param pid its process ID
+   * @param start its start time, which distinguishes it from a later process with that pid
    */
   record Backend(int pid, String start) {}
 

@@ -44,7 +44,10 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
     return samples;
   }
 
-  /** A relay's registration takes precedence over the configuration. */
+  /**
+   * Whether an outbox's configuration contradicts the relay that has registered. The registration
+   * then takes precedence.
+   */
   private static boolean isOutdated(OutboxWatch watch, Registered entry) {
     RelayStatus status = entry.status();
     return watch.slot() == null
@@ -52,7 +55,10 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
         : status.isPolling() || (status.isCdc() && !status.slots().contains(watch.slot()));
   }
 
-  /** The migrations always create table {@code outbox}, also where only other outboxes are used. */
+  /**
+   * Whether a discovered outbox shows any sign of use. The migrations always create table
+   * {@code outbox}, even where only other outboxes are used.
+   */
   private static boolean isUsed(OutboxSample outbox) {
     RelayStatus status = Objects.requireNonNull(outbox.status());
     return outbox.watch().slot() != null

@@ -19,7 +19,10 @@ record OutboxTable(String schema, String table) {
   private static final String PRIVILEGES =
       "outbox_role('monitor'), or SELECT on created_at, published_at and position";
 
-  /** The table and its partitions, from catalogs; its parameters are schema and table. */
+  /**
+   * A WITH clause that finds the table and its partitions in the catalogs. Its parameters are the
+   * schema and the table name.
+   */
   private static final String WITH =
       """
       WITH root AS (
@@ -62,8 +65,9 @@ record OutboxTable(String schema, String table) {
       "SELECT p.pubname, p.pubinsert, %s FROM pg_catalog.pg_publication AS p";
 
   /**
-   * The subquery hides the limit from the planner, which then prefers the index's order. With a
-   * constant, and statistics from before the backlog, it would read and sort every row.
+   * Counts the unpublished rows and finds the age of the oldest. The subquery hides the limit from
+   * the planner, which then prefers the index's order. With a constant, and statistics from before
+   * the backlog, it would read and sort every row.
    */
   private static final String WAITING =
       """
@@ -78,8 +82,8 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Its counters, partitions included. They come from shared memory and catalogs, so that an ACCESS
-   * EXCLUSIVE lock on the table doesn't make the monitor wait.
+   * Reads the table's counters, including those of its partitions. They come from shared memory and
+   * catalogs, so that an ACCESS EXCLUSIVE lock on the table doesn't make the monitor wait.
    */
   OutboxStatistics statistics(Session session) throws SQLException {
     return session.one(WITH + STATISTICS, this::counters, schema, table);
@@ -103,7 +107,7 @@ record OutboxTable(String schema, String table) {
     return found.isEmpty() ? new Publication(name, false, false, false) : found.get(0);
   }
 
-  /** The same for every publication of the database. */
+  /** Reads what each publication of the database publishes of this table. */
   List<Publication> publications(Session session) throws SQLException {
     return publications(session, "", schema, table);
   }
@@ -138,16 +142,16 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * With a slot, rows are not marked at once, so those newer than the confirmed WAL count as
-   * waiting.
+   * Reads the rows that wait for a slot's consumer. With a slot, rows are not marked at once, so
+   * those newer than the confirmed WAL count as waiting.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);
   }
 
   /**
-   * Rows that are not known to be published, read along the index of those, and never more than
-   * {@link WaitingRows#LIMIT}. Under a lock on the table it gives up after {@code lock_timeout}.
+   * Counts the rows that are not known to be published, up to {@link WaitingRows#LIMIT}, using the
+   * index of unpublished rows. If the table is locked, it gives up after {@code lock_timeout}.
    */
   private WaitingRows waiting(Session session, long start, Duration youngerThan, String order)
       throws SQLException {

@@ -25,9 +25,11 @@ import org.outboxconnect.schema.internal.admin.PostgresStatus;
 final class RegistryProbe {
 
   /**
-   * Any role can create objects with these names. A security definer function runs as its owner and
-   * a table without row security runs no code, so reading them lends nobody the monitor's
-   * privileges.
+   * Finds the schemas that contain an outbox installation or an inbox.
+   *
+   * <p>Any role can create objects with these names, so the query accepts only objects that are
+   * safe to read. A security definer function runs as its owner and a table without row security
+   * runs no code, so reading them lends nobody the monitor's privileges.
    */
   private static final String SCHEMAS =
       """

@@ -81,7 +81,7 @@ final class Row {
     return OutboxProblem.read(result);
   }
 
-  /** Reads a distance from {@code 0/0}, which the server gives as {@code numeric}. */
+  /** Reads an LSN, which the query returns as its {@code numeric} distance from {@code 0/0}. */
   @Nullable Lsn lsnOrNull(String column) throws SQLException {
     BigDecimal bytes = result.getBigDecimal(column);
     return bytes == null ? null : new Lsn(bytes.longValueExact());
@@ -95,7 +95,7 @@ final class Row {
     return lsn;
   }
 
-  /** Reads seconds; an age below zero, which two clock readings can give, is zero. */
+  /** Reads an age in seconds. A negative age, which two clock readings can give, becomes zero. */
   @Nullable Duration ageOrNull(String column) throws SQLException {
     double seconds = result.getDouble(column);
     return result.wasNull() ? null : Duration.ofNanos(Math.max(0, Math.round(seconds * NANOS)));

@@ -34,7 +34,10 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  */
 public final class ServerPoller implements AutoCloseable {
 
-  /** Longer than any single statement may take, shorter than the time between two polls. */
+  /**
+   * The time limit of a poll. It is longer than any single statement may take, and shorter than the
+   * default time between two polls.
+   */
   public static final Duration DEADLINE = Duration.ofSeconds(12);
 
   private final ServerAccess server;
@@ -51,7 +54,7 @@ public final class ServerPoller implements AutoCloseable {
   private @Nullable Session session;
 
   /**
-   * Does not connect yet. The poller measures the WAL directory at each poll.
+   * Creates a poller that measures the WAL directory at each poll. It does not connect yet.
    *
    * @param server what to poll
    * @param outboxes the outboxes in the database of that URL
@@ -62,7 +65,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Does not connect yet.
+   * Creates a poller. It does not connect yet.
    *
    * @param server what to poll
    * @param outboxes the outboxes in the database of that URL
@@ -118,7 +121,7 @@ public final class ServerPoller implements AutoCloseable {
    * Writes a transactional message on the connection of the last poll, to be called between two
    * polls by the thread that polls.
    *
-   * @param prefix of the message
+   * @param prefix the message's prefix
    * @param text its content
    * @return its LSN; unknown on a standby, and if the last poll lost the connection
    */
@@ -211,7 +214,10 @@ public final class ServerPoller implements AutoCloseable {
             discovery));
   }
 
-  /** As of this moment, because the server compares it with the age of rows. */
+  /**
+   * Returns a slot's lag as of now, not as of the start of the poll, because the server compares it
+   * with the age of rows.
+   */
   private Optional<Duration> lag(String name, PositionedSlots slots, LagSource lags) {
     return slots.slots().stream()
         .filter(slot -> slot.name().equals(name))

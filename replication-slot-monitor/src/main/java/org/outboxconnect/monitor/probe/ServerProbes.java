@@ -35,7 +35,7 @@ final class ServerProbes {
                 Objects.requireNonNullElse(row.instantOrNull("started"), Instant.EPOCH)));
   }
 
-  /** A setting that this version lacks is absent from the result. */
+  /** Reads the server's settings. A setting that this version lacks is absent from the result. */
   static Settings settings(Session session) throws SQLException {
     return new Settings(
         byName(
@@ -67,9 +67,9 @@ final class ServerProbes {
   }
 
   /**
-   * Sessions of all databases that hold a transaction id. Without {@code pg_read_all_stats} the
-   * server shows the ids of other roles' sessions but not when they began; then the oldest is
-   * hidden.
+   * Reads the open transactions that have a transaction ID, in all databases. Without
+   * {@code pg_read_all_stats}, the server shows the IDs of other roles' transactions but not when
+   * they began, so the oldest cannot be determined.
    */
   static OpenTransactions writers(Session session) throws SQLException {
     // Checked first, or the result would depend on whether anyone is writing right now.
@@ -104,7 +104,10 @@ final class ServerProbes {
         """);
   }
 
-  /** The query returns the oldest transaction, or no row. */
+  /**
+   * Runs a query that returns the oldest transaction and the total count, or no row if there is
+   * none.
+   */
   private static OpenTransactions transactions(Session session, String query) throws SQLException {
     List<OpenTransactions> found =
         session.list(
@@ -159,7 +162,7 @@ final class ServerProbes {
                 row.instantOrNull("reset_micros")));
   }
 
-  /** Its cost grows with the number of segments: 18 ms for 6,000. */
+  /** Measures the WAL directory. The cost grows with the number of segments: 18 ms for 6,000. */
   static WalDirectory walDirectory(Session session) throws SQLException {
     return session.one(
         "SELECT count(*) AS files, coalesce(sum(size), 0)::int8 AS bytes FROM pg_catalog.pg_ls_waldir()",

@@ -25,7 +25,10 @@ final class Session implements AutoCloseable {
   private final int version;
   private final LostBackends.Backend backend;
 
-  /** Cleared by {@link SlotsProbe}, so that the server logs one error and not one per poll. */
+  /**
+   * Whether the server is assumed to report its current LSN. {@link SlotsProbe} clears this after a
+   * failure, so that the server logs one error and not one per poll.
+   */
   boolean hasCurrentLsn = true;
 
   private Session(Connection connection, int version, LostBackends.Backend backend) {
@@ -75,7 +78,10 @@ final class Session implements AutoCloseable {
     return ask(probe, "pg_monitor");
   }
 
-  /** The same, with the privilege to suggest if the server denies access. */
+  /**
+   * Runs a probe like {@link #ask(Probe)}, and suggests the given privilege if the server denies
+   * access.
+   */
   <T> Reading<T> ask(Probe<T> probe, String privilege) {
     if (isClosed()) {
       return Reading.unknown(Reason.FAILED, "08003: the connection was lost during this poll");

@@ -18,7 +18,9 @@ final class SlotRow {
 
   private SlotRow() {}
 
-  /** Null for the row that stands for "no slot at all". */
+  /**
+   * Reads a slot, or returns null for the single row that the query returns if there are no slots.
+   */
   static @Nullable SlotSample read(Row row) throws SQLException {
     String name = row.textOrNull("slot_name");
     return name == null

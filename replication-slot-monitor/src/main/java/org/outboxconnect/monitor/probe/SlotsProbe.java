@@ -10,9 +10,9 @@ import org.outboxconnect.monitor.sample.ServerPosition;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Slots, their walsenders and the server's position in one statement, so that the distances between
- * them are consistent. Works on primary and standby with no privilege; without {@code
- * pg_read_all_stats} the server leaves the walsenders out.
+ * Reads the slots, their walsenders and the server's position in one statement, so that the
+ * distances between them are consistent. Works on primary and standby with no privilege; without
+ * {@code pg_read_all_stats} the server leaves the walsenders out.
  *
  * <p>The head of a standby is what it has received or replayed, whichever is greater: received WAL
  * is unknown without streaming and can be behind just after a start.
@@ -29,7 +29,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
           new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
           new GatedColumn(
               "two_phase_at", "numeric", Map.of(180000, "sl.two_phase_at - '0/0'::pg_lsn")),
-          // 16 has the column, but there it is true after any invalidation, not only a conflict.
+          // PostgreSQL 16 has the column, but sets it after any invalidation, not only a conflict.
           new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),
           new GatedColumn(
               "inactive_age",

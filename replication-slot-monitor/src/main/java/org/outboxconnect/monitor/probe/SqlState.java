@@ -13,7 +13,7 @@ final class SqlState {
   static final String UNDEFINED_TABLE = "42P01";
   private static final String UNDEFINED_FUNCTION = "42883";
 
-  /** {@code statement_timeout} and {@code lock_timeout}. */
+  /** The SQLSTATEs of {@code statement_timeout} and {@code lock_timeout}. */
   private static final Set<String> TIMEOUTS = Set.of("57014", "55P03");
 
   private static final String NONE = "no SQLSTATE";
@@ -31,7 +31,7 @@ final class SqlState {
     return reading(failure);
   }
 
-  /** For a failure outside a probe, such as a failed login. */
+  /** Converts a failure outside a probe, such as a failed login, to a reading. */
   static <T> Reading<T> reading(SQLException failure) {
     boolean late = TIMEOUTS.contains(of(failure)) || Causes.isTimeout(failure);
     return Reading.unknown(late ? Reason.TIMED_OUT : Reason.FAILED, describe(failure));
@@ -43,7 +43,10 @@ final class SqlState {
             of(failure), withoutUrl(String.valueOf(failure.getMessage())), Causes.suffix(failure));
   }
 
-  /** The driver quotes a URL that it cannot use, including any secrets in it. */
+  /**
+   * Replaces a message that contains a JDBC URL. The driver quotes a URL that it cannot use,
+   * including any secrets in it.
+   */
   static String withoutUrl(String text) {
     return text.contains("jdbc:") ? "the driver cannot use the URL" : text;
   }

@@ -13,7 +13,10 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
  * failure resolves no alert. Not thread-safe.
  */
 final class StandaloneTableProbe {
-  /** The first condition avoids reading the columns of every table in the database. */
+  /**
+   * Finds the tables with the columns of a one-table outbox. The first condition avoids reading the
+   * columns of every table in the database.
+   */
   private static final String TABLES =
       """
       SELECT pg_catalog.current_database() AS database, n.nspname, c.relname,
@@ -36,7 +39,10 @@ final class StandaloneTableProbe {
 
   private record Found(String database, OutboxTable table, List<String> ownPublications) {}
 
-  /** A database with the outbox schema has none, because its registry describes its outboxes. */
+  /**
+   * Returns the tables of a one-table setup. A database with the outbox schema has none, because
+   * its registry describes its outboxes.
+   */
   List<StandaloneTable> read(Session session, Discovery registry, boolean standby) {
     if (registry.installed() || standby) {
       tables = List.of();

@@ -90,7 +90,7 @@ final class StoreProbe implements AutoCloseable {
     return admin;
   }
 
-  /** The label {@code schema} is the database's name. */
+  /** Returns the database's name, which serves as the {@code schema} label. */
   private String schema() {
     return server.toString().replaceFirst(".*[/:]", "");
   }

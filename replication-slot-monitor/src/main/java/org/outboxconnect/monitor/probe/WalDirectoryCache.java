@@ -17,7 +17,9 @@ final class WalDirectoryCache {
   private @Nullable Reading<WalDirectory> last;
   private Instant taken = Instant.MIN;
 
-  /** Measures again after {@code interval}; with zero, at every poll. */
+  /**
+   * Creates a cache that measures again after {@code interval}, or at every poll if that is zero.
+   */
   WalDirectoryCache(Duration interval) {
     this.interval = interval;
   }

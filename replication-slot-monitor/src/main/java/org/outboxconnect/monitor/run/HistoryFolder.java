@@ -18,7 +18,10 @@ import org.outboxconnect.monitor.history.HistoryFile;
 /** The directory of the history files, one per server. One monitor locks it until it is closed. */
 final class HistoryFolder implements AutoCloseable {
 
-  /** Never deleted: otherwise two monitors could each lock a different file of this name. */
+  /**
+   * The name of the lock file. It is never deleted: otherwise two monitors could each lock a
+   * different file of this name.
+   */
   static final String LOCK = "monitor.lock";
 
   private static final int LONGEST_NAME = 100;
@@ -50,7 +53,8 @@ final class HistoryFolder implements AutoCloseable {
   }
 
   /**
-   * Does what {@link #at} does and leaves nothing behind. Another monitor may use the folder.
+   * Tests that the directory can be created and written, like {@link #at}, but leaves nothing
+   * behind. It takes no lock, so another monitor may be using the directory.
    *
    * @throws StartException if it can't be written
    */
@@ -72,7 +76,10 @@ final class HistoryFolder implements AutoCloseable {
     }
   }
 
-  /** The lock lasts until the channel is closed, or the process ends. */
+  /**
+   * Locks the directory against other monitors. The lock lasts until the channel is closed or the
+   * process exits.
+   */
   private static FileChannel lock(Path folder) throws IOException {
     FileChannel channel =
         FileChannel.open(folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);

@@ -43,7 +43,10 @@ public final class Monitor implements AutoCloseable {
   private final List<ServerLoop> loops = new ArrayList<>();
   private final List<Consumer<MonitorStatus>> listeners = new CopyOnWriteArrayList<>();
 
-  /** The loops and this object. A poll can outlive {@link #close}, so the last one cleans up. */
+  /**
+   * Counts the users of the shared resources: the loops and this object. A poll can outlive
+   * {@link #close}, so the last user cleans up.
+   */
   private final AtomicInteger users;
 
   private Monitor(MonitorConfig config, InstantSource clock) {
@@ -145,7 +148,8 @@ public final class Monitor implements AutoCloseable {
   }
 
   /**
-   * Checks what {@link #start} would refuse, and leaves nothing behind.
+   * Checks the history directory as {@link #start} would, but without locking it, and leaves
+   * nothing behind.
    *
    * @throws StartException if the history directory is not writable
    */

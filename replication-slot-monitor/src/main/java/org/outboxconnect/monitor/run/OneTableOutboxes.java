@@ -53,10 +53,10 @@ final class OneTableOutboxes {
   }
 
   /**
-   * The slot of a Debezium connector that reads the table's own publication. If there is only one
-   * table, the preset's heartbeat is enough, so that a missing publication is noticed. Publications
-   * of other databases can have the same name, so a slot in the table's database comes first, then
-   * a missing one, and a slot of another database never counts.
+   * Finds the slot of a Debezium connector that reads the table's own publication. If there is only
+   * one table, the preset's heartbeat is enough, so that a missing publication is noticed.
+   * Publications of other databases can have the same name, so a slot in the table's database comes
+   * first, then a missing one, and a slot of another database never counts.
    */
   private static Optional<OutboxSample> fromConnector(StandaloneTable table, ServerSample sample) {
     boolean isOnlyTable = sample.discovery().standaloneTables().size() == 1;
@@ -77,7 +77,7 @@ final class OneTableOutboxes {
         .or(() -> candidates.stream().findFirst());
   }
 
-  /** The slot that is named after the table's own publication, as in the preset. */
+  /** Finds the slot that is named after the table's own publication, as in the preset. */
   private static Optional<OutboxSample> fromSlotName(StandaloneTable table, ServerSample sample) {
     return sample.slots().stream()
         .filter(slot -> isIn(slot, table))
@@ -95,8 +95,9 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Nothing can read the table's publication if its database has no logical slot at all. The
-   * missing slot is reported under the publication's name, which is not remembered.
+   * Returns the table as an outbox with a missing slot if its database has no logical slot at all,
+   * because nothing can then read its publication. The missing slot is reported under the
+   * publication's name, which is not remembered.
    */
   private static Optional<OutboxSample> withoutAnySlot(StandaloneTable table, ServerSample sample) {
     return sample.slots().stream().anyMatch(slot -> isIn(slot, table))
@@ -107,7 +108,10 @@ final class OneTableOutboxes {
             .map(name -> table.relayedBy(name, name));
   }
 
-  /** The names of slots are unique on the whole server. */
+  /**
+   * Whether the outbox's slot exists but is not in the table's database. Slot names are unique on
+   * the whole server.
+   */
   private static boolean isSlotOfOtherDatabase(
       OutboxSample outbox, StandaloneTable table, ServerSample sample) {
     return sample.slot(slotOf(outbox.watch())).filter(slot -> !isIn(slot, table)).isPresent();

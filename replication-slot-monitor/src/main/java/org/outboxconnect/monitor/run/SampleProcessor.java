@@ -109,7 +109,7 @@ final class SampleProcessor {
     return history.slot(slot).map(SlotHistory::points).orElse(List.of());
   }
 
-  /** An outdated status keeps its diagnoses, but gives no age. */
+  /** Diagnoses an outbox. If its status is outdated, it keeps its diagnoses but reports no age. */
   private OutboxStatus status(
       OutboxSample outbox, List<SlotAssessment> slots, ServerSample sample) {
     boolean outdated = sample.discovery().outboxes().hasFailed();

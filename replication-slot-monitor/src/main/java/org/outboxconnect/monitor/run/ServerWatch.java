@@ -78,7 +78,10 @@ final class ServerWatch {
     }
   }
 
-  /** A full disk causes one warning, and does not stop the polls. */
+  /**
+   * Saves the history. A failure, such as a full disk, causes one warning and does not stop the
+   * polls.
+   */
   void saveHistory() {
     savedAt = System.nanoTime();
     try {

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param archived segments archived
  * @param failed attempts that failed
- * @param sinceArchived null if never
- * @param sinceFailed null if never
+ * @param sinceArchived time since the last archived segment; null if there was none
+ * @param sinceFailed time since the last failed attempt; null if there was none
  * @param statisticsSince when these counters were last reset; a crash of the server, even of one
  *     backend, resets them along with all other statistics; null if unknown
  */
@@ -21,7 +21,7 @@ public record Archiver(
     @Nullable Duration sinceFailed,
     @Nullable Instant statisticsSince) {
 
-  /** For statistics whose reset time is unknown. */
+  /** Creates statistics whose reset time is unknown. */
   public Archiver(
       long archived,
       long failed,

@@ -76,7 +76,10 @@ public record Capture(Map<String, String> settings) {
         .map(key -> key + "=" + settings.get(key));
   }
 
-  /** Ignores a value that only the worker can resolve. */
+  /**
+   * Returns the key if its value matches the predicate. It ignores a value that only the worker can
+   * resolve.
+   */
   private Optional<String> where(String key, Predicate<String> excludes) {
     String value = settings.getOrDefault(key, "").strip();
     return Optional.of(key)

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The last checkpoint.
  *
- * @param age by the server's clock
- * @param redo from where a crash recovery would start
+ * @param age its age by the server's clock
+ * @param redo the LSN at which a crash recovery would start
  */
 public record Checkpoint(Duration age, Lsn redo) {}

@@ -5,10 +5,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A slot's connector as Kafka Connect's REST interface shows it. {@code RUNNING} proves nothing.
+ * A slot's connector as Kafka Connect's REST interface shows it. {@code RUNNING} does not prove
+ * that events are being published.
  *
  * @param connector its name
- * @param state of the connector itself, for example {@code RUNNING}
+ * @param state the state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
  * @param committed the offset that Connect has stored, up to which the slot may be confirmed; null
  *     if unknown, or if the driver confirms by itself ({@code lsn.flush.mode}), in which case the
@@ -40,13 +41,13 @@ public record ConnectSample(
    */
   public static final String UNKNOWN = "UNKNOWN";
 
-  /** Copies. */
+  /** Copies the collections. */
   public ConnectSample {
     tasks = List.copyOf(tasks);
     rivals = Set.copyOf(rivals);
   }
 
-  /** Without a worker and a failure. */
+  /** Creates a sample whose worker and failure are unknown. */
   public ConnectSample(
       String connector,
       String state,
@@ -57,7 +58,7 @@ public record ConnectSample(
     this(connector, state, tasks, committed, rivals, capture, null, null);
   }
 
-  /** Without filters. */
+  /** Creates a sample without capture filters. */
   public ConnectSample(
       String connector,
       String state,
@@ -67,7 +68,7 @@ public record ConnectSample(
     this(connector, state, tasks, committed, rivals, null);
   }
 
-  /** Without rivals. */
+  /** Creates a sample without other connectors on the same slot. */
   public ConnectSample(String connector, String state, List<Task> tasks, @Nullable Lsn committed) {
     this(connector, state, tasks, committed, Set.of());
   }
@@ -86,7 +87,7 @@ public record ConnectSample(
       return state.equals(FAILED);
     }
 
-    /** Tells whether Connect calls it running, and its worker doesn't answer. */
+    /** Whether Connect reports the task as running although its worker does not respond. */
     public boolean isOrphaned() {
       return state.equals(UNKNOWN);
     }
@@ -114,7 +115,7 @@ public record ConnectSample(
     return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure);
   }
 
-  /** The same sample with connectors that name the same slot. */
+  /** Returns a copy with the given rivals: other connectors that name the same slot. */
   public ConnectSample withRivals(Set<String> found) {
     return new ConnectSample(connector, state, tasks, committed, found, capture, url, failure);
   }

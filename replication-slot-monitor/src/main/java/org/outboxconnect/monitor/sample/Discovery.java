@@ -29,12 +29,12 @@ public record Discovery(
           Reading.unknown(Reason.NOT_APPLICABLE, "the database has no inbox"),
           null);
 
-  /** Copies. */
+  /** Copies the list of tables. */
   public Discovery {
     standaloneTables = List.copyOf(standaloneTables);
   }
 
-  /** Without tables of a one-table setup. */
+  /** Creates a discovery that has no tables of a one-table setup. */
   public Discovery(
       boolean installed,
       Reading<Integer> outboxes,

@@ -19,7 +19,7 @@ public record Lsn(long bytes) implements Comparable<Lsn> {
     return bytes - other.bytes;
   }
 
-  /** The position so many bytes further on. */
+  /** Returns the position that is {@code distance} bytes after this one. */
   public Lsn plus(long distance) {
     return new Lsn(bytes + distance);
   }
@@ -29,7 +29,7 @@ public record Lsn(long bytes) implements Comparable<Lsn> {
     return Long.compare(bytes, other.bytes);
   }
 
-  /** As PostgreSQL writes it, for example {@code 16/B374D848}. */
+  /** Formats the LSN as PostgreSQL does, for example {@code 16/B374D848}. */
   @Override
   public String toString() {
     return "%X/%X".formatted(bytes >>> 32, bytes & 0xFFFF_FFFFL);

@@ -9,8 +9,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 /**
  * One outbox at one moment.
  *
- * @param watch which one
- * @param publication what is published of it
+ * @param watch which outbox it is
+ * @param publication what its publication publishes of it
  * @param statistics what the server counts for its table
  * @param waiting rows that wait for the relay; if the mode leaves none, the fallback rows
  * @param status its last known row of {@code outbox_status}; null if it has none
@@ -54,9 +54,7 @@ public record OutboxSample(
     return status != null && status.slots().contains(slot) ? status.slots() : List.of(slot);
   }
 
-  /**
-   * The status, if it shows the progress of this outbox's relay. Released connectors report none.
-   */
+  /** The status, if it shows the progress of this outbox's relay. Older connectors report none. */
   public Optional<RelayStatus> progress() {
     return Optional.ofNullable(status)
         .filter(known -> known.relayDelay() != null)

@@ -16,9 +16,12 @@ public sealed interface Reading<T> {
   enum Reason {
     /** The role lacks a privilege. */
     MISSING_PRIVILEGE,
-    /** This server is too old to have it. */
+    /** The server's version is too old to provide the value. */
     NOT_ON_THIS_VERSION,
-    /** The server refused, or the connection broke. PostgreSQL's SQLSTATE begins the detail. */
+    /**
+     * The server returned an error, or the connection broke. The detail starts with PostgreSQL's
+     * SQLSTATE.
+     */
     FAILED,
     /** The statement or a lock wait timed out. */
     TIMED_OUT,
@@ -31,7 +34,7 @@ public sealed interface Reading<T> {
   }
 
   /**
-   * The value.
+   * A reading that has a value.
    *
    * @param found what was found
    * @param <T> its type
@@ -45,16 +48,17 @@ public sealed interface Reading<T> {
   }
 
   /**
-   * No value.
+   * A reading that has no value.
    *
-   * @param reason why
+   * @param reason why the value is missing
    * @param detail the role to grant, or the SQLSTATE with the server's text
    * @param isUnreachable whether the server is down, refuses the login or is out of resources
    * @param <T> the type that a value would have
    */
   record Unknown<T>(Reason reason, String detail, boolean isUnreachable) implements Reading<T> {
     /**
-     * It is unreachable after a timeout, or by the class of the SQLSTATE that begins the detail.
+     * Creates a missing reading. The server counts as unreachable after a timeout, or according to
+     * the class of the SQLSTATE at the start of the detail.
      */
     public Unknown(Reason reason, String detail) {
       this(
@@ -70,12 +74,12 @@ public sealed interface Reading<T> {
     }
   }
 
-  /** A reading with a value. */
+  /** Creates a reading with a value. */
   static <T> Reading<T> known(T value) {
     return new Known<>(value);
   }
 
-  /** A reading without one. */
+  /** Creates a reading without a value. */
   static <T> Reading<T> unknown(Reason reason, String detail) {
     return new Unknown<>(reason, detail);
   }
@@ -105,7 +109,7 @@ public sealed interface Reading<T> {
     return "";
   }
 
-  /** Whether the value is missing because a privilege is. */
+  /** Whether the value is missing because the role lacks a privilege. */
   default boolean isHidden() {
     return whyUnknown().filter(Reason.MISSING_PRIVILEGE::equals).isPresent();
   }

@@ -14,8 +14,8 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param slots the slot of each shard
  * @param messages whether writers emit logical decoding messages
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
- * @param relayDelay the same without fallback rows and parked events, but with the events that wait
- *     behind those; null if unknown
+ * @param relayDelay that bound without fallback rows and parked events, but with the events that
+ *     wait behind those; null if unknown
  * @param heartbeatAge the age of the newest heartbeat; null if there is none
  * @param fallback events that stayed in the table because no working slot existed
  * @param parked events that the relay has stopped retrying
@@ -55,7 +55,7 @@ public record RelayStatus(
     instances = List.copyOf(instances);
   }
 
-  /** Without an unfinished check. */
+  /** Creates a status without an unfinished check. */
   public RelayStatus(
       String home,
       String table,
@@ -95,7 +95,9 @@ public record RelayStatus(
         null);
   }
 
-  /** With the shared roles. */
+  /**
+   * Creates the status of an installation that uses the shared roles, whose names have no suffix.
+   */
   public RelayStatus(
       String home,
       String table,
@@ -134,7 +136,7 @@ public record RelayStatus(
         null);
   }
 
-  /** Without a problem code and instances. */
+  /** Creates a status without a problem code or relay instances. */
   public RelayStatus(
       String home,
       String table,
@@ -181,7 +183,7 @@ public record RelayStatus(
    */
   public record Parked(long count, String oldestId, String reason, boolean estimated) {
 
-    /** Events that were counted. */
+    /** Creates parked events with an exact count. */
     public Parked(long count, String oldestId, String reason) {
       this(count, oldestId, reason, false);
     }
@@ -191,8 +193,8 @@ public record RelayStatus(
    * Publish errors.
    *
    * @param count how many the relay has ever reported
-   * @param last the latest; empty if there is none
-   * @param age of the latest; null if there is none
+   * @param last the latest error; empty if there is none
+   * @param age the age of the latest error; null if there is none
    */
   public record Errors(long count, String last, @Nullable Duration age) {}
 

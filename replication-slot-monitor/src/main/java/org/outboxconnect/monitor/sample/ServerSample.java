@@ -14,8 +14,8 @@ import org.outboxconnect.internal.standby.StandbyCopy;
 /**
  * What one poll of one server found. Immutable.
  *
- * @param takenAt by the monitor's clock
- * @param postgres null for any other database
+ * @param takenAt the time of the poll, by the monitor's clock
+ * @param postgres PostgreSQL's version and WAL position; null for any other database
  * @param slots its slots, temporary ones left out
  * @param around the server's state apart from its slots
  * @param outboxes the watched outboxes of the database that the monitor is connected to
@@ -34,10 +34,10 @@ public record ServerSample(
   /** What only PostgreSQL has: its {@code server_version_num}, such as 180004, and its WAL. */
   public record Postgres(int version, ServerPosition position) {}
 
-  /** What {@link #version} returns for any other database. */
+  /** What {@link #version} returns for a database other than PostgreSQL. */
   public static final int NOT_POSTGRESQL = 0;
 
-  /** Copies. */
+  /** Copies the collections. */
   public ServerSample {
     requireNonNull(takenAt, "takenAt");
 
@@ -84,7 +84,10 @@ public record ServerSample(
     return postgres != null;
   }
 
-  /** See {@link Postgres}. */
+  /**
+   * The {@code server_version_num} from {@link Postgres}, or {@link #NOT_POSTGRESQL} for another
+   * database.
+   */
   public int version() {
     return postgres == null ? NOT_POSTGRESQL : postgres.version();
   }
@@ -139,7 +142,10 @@ public record ServerSample(
     return new ServerSample(takenAt, postgres, slots, around, outboxes, found, discovery);
   }
 
-  /** What this primary sees of the outboxes' failover slots on the standby of a physical slot. */
+  /**
+   * Assesses, from this primary's data, whether the standby of a physical slot has usable copies of
+   * the outboxes' failover slots.
+   */
   public StandbyCopy copyOn(SlotSample standby) {
     String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");
     Long oldest = standby.holds().failoverXminAge();

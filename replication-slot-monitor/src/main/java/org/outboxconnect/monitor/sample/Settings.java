@@ -7,17 +7,17 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a server, with their units. What a version doesn't have is absent.
+ * Settings of a server, with their units. A setting that the server's version lacks is absent.
  *
- * @param values by name
+ * @param values the settings by name
  */
 public record Settings(Map<String, Value> values) {
 
   /**
    * One setting.
    *
-   * @param raw in its unit
-   * @param unit as in {@code pg_settings}; null if it has none
+   * @param raw its value, in its unit
+   * @param unit its unit as in {@code pg_settings}; null if it has none
    */
   public record Value(String raw, @Nullable String unit) {
 
@@ -52,7 +52,7 @@ public record Settings(Map<String, Value> values) {
 
   private static final long USUAL_SEGMENT_BYTES = 16L << 20;
 
-  /** Copies. */
+  /** Copies the map. */
   public Settings {
     values = Map.copyOf(values);
   }
@@ -62,12 +62,12 @@ public record Settings(Map<String, Value> values) {
     return value(name).map(Value::raw);
   }
 
-  /** A time; zero usually means "off". */
+  /** The value of a time setting; zero usually means "off". */
   public Optional<Duration> duration(String name) {
     return value(name).map(Value::duration);
   }
 
-  /** A size; zero if unknown. */
+  /** The value of a size setting in bytes; zero if unknown. */
   public long bytes(String name) {
     return value(name).map(Value::bytes).orElse(0L);
   }

@@ -56,8 +56,8 @@ public record SlotSample(
    * @param restart first WAL that it needs; null if it never reserved any, or lost it
    * @param confirmed the LSN that its consumer has confirmed; null if physical
    * @param xminAge age of the oldest row version kept, in transactions; null if none
-   * @param catalogXminAge the same for catalogs; null if none. A lost slot still shows one that no
-   *     longer counts.
+   * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot
+   *     still shows one that no longer counts.
    * @param catalogXmin that transaction's ID; null if none
    * @param failoverXminAge the greatest such age among all failover slots of the server, including
    *     those that are not watched; null if there is none
@@ -73,7 +73,7 @@ public record SlotSample(
       @Nullable Long failoverXminAge,
       @Nullable Boolean failoverReplayed) {
 
-    /** Without what shows a standby's copy of a slot. */
+    /** Creates the values without those that show whether a standby has a copy of a slot. */
     public Holds(
         @Nullable Lsn restart,
         @Nullable Lsn confirmed,
@@ -103,10 +103,10 @@ public record SlotSample(
   /**
    * Features of a slot, each null on servers that don't have it.
    *
-   * @param twoPhase decodes prepared transactions
+   * @param twoPhase whether it decodes prepared transactions
    * @param twoPhaseAt the LSN from which it does so
-   * @param failover is copied to standbys
-   * @param synced is such a copy
+   * @param failover whether it is copied to standbys
+   * @param synced whether it is such a copy
    */
   public record Flags(
       @Nullable Boolean twoPhase,
@@ -114,7 +114,7 @@ public record SlotSample(
       @Nullable Boolean failover,
       @Nullable Boolean synced) {}
 
-  /** Unique in the server. */
+  /** The slot's name, which is unique on the server. */
   public String name() {
     return identity.name();
   }

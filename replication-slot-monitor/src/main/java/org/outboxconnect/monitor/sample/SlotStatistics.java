@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * server restart means that another slot of the same name has taken its place.
  *
  * @param spilledTransactions transactions that were too large for memory
- * @param spilledBytes written to disk for them; rises while such a transaction is still open
- * @param streamedBytes sent before the transaction's end
- * @param totalTransactions decoded and handed to the plugin
- * @param totalBytes the same in bytes
+ * @param spilledBytes bytes written to disk for them; rises while such a transaction is still open
+ * @param streamedBytes bytes sent before the transaction's end
+ * @param totalTransactions transactions decoded and handed to the plugin
+ * @param totalBytes the size of those transactions
  * @param reset when they were reset manually; null if never
  */
 public record SlotStatistics(
@@ -22,7 +22,7 @@ public record SlotStatistics(
     long totalBytes,
     @Nullable Instant reset) {
 
-  /** For statistics that were never reset. */
+  /** Creates statistics that were never reset. */
   public SlotStatistics(
       long spilledTransactions,
       long spilledBytes,

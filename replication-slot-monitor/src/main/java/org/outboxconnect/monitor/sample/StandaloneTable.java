@@ -23,7 +23,7 @@ public record StandaloneTable(
     OutboxStatistics statistics,
     List<Publication> publications,
     Set<String> ownPublications) {
-  /** Copies. */
+  /** Copies the collections. */
   public StandaloneTable {
     publications = List.copyOf(publications);
     ownPublications = Set.copyOf(ownPublications);

@@ -25,7 +25,7 @@ public record Surroundings(
     Reading<Archiver> archiver,
     Reading<WalDirectory> walDirectory) {
 
-  /** The settings, or none. */
+  /** The server's settings; empty settings if they could not be read. */
   public Settings knownSettings() {
     return settings.value().orElseGet(() -> new Settings(Map.of()));
   }

@@ -17,7 +17,7 @@ public record WaitingRows(long count, Duration oldest, boolean estimated) {
   /** No row waits. */
   public static final WaitingRows NONE = new WaitingRows(0, Duration.ZERO);
 
-  /** Rows that were counted. */
+  /** Creates waiting rows with a count that is not an estimate. */
   public WaitingRows(long count, Duration oldest) {
     this(count, oldest, false);
   }

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param sent how far a logical slot has been decoded, or a physical one sent
  * @param replyTime when the consumer sent its last status update, by the <em>consumer's</em> clock,
  *     so only a change proves that it is alive; null before the first
- * @param replyAge the same as an age by the server's clock; wrong by the difference of the clocks
+ * @param replyAge the age of that update by the server's clock, which includes the skew between the
+ *     two clocks
  * @param waitEvent what the process waits for, as this server version names it; null if it is not
  *     waiting
  * @param synchronous whether commits wait for the consumer, as for a synchronous standby

@@ -7,11 +7,11 @@ import java.util.Locale;
  * go from {@code EXTENDED} to {@code LOST} between two polls.
  */
 public enum WalStatus {
-  /** Within {@code max_wal_size}; says nothing about how much room is left. */
+  /** The slot's WAL is within {@code max_wal_size}. This says nothing about its headroom. */
   RESERVED,
-  /** Beyond {@code max_wal_size}, kept because of the slot. */
+  /** The slot's WAL exceeds {@code max_wal_size}, and is kept because of the slot. */
   EXTENDED,
-  /** The next checkpoint removes it. */
+  /** The next checkpoint removes WAL that the slot needs. */
   UNRESERVED,
   /** The slot can't be used any more. */
   LOST;
@@ -21,7 +21,7 @@ public enum WalStatus {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Reads the server's spelling. */
+  /** Parses a value of {@code wal_status}. */
   public static WalStatus of(String label) {
     return valueOf(label.toUpperCase(Locale.ROOT));
   }

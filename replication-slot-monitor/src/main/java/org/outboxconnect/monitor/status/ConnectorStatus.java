@@ -27,7 +27,7 @@ public record ConnectorStatus(
   /** The name of the status that reports a discovery problem. */
   public static final String UNIDENTIFIED = "(unidentified)";
 
-  /** For a connector that is not known to be absent. */
+  /** Creates the status of a connector that is not known to be absent. */
   public ConnectorStatus(
       String cluster,
       String connector,

@@ -20,12 +20,15 @@ public record Finding(
     @Nullable SlotStatus slot,
     @Nullable OutboxStatus outbox) {
 
-  /** Selects the alert and the runbook. */
+  /** The kind of finding, which selects the alert and the runbook. */
   public FindingKind kind() {
     return diagnosis.kind();
   }
 
-  /** The verdict for a slot, except in a headroom alert; otherwise the kind's label. */
+  /**
+   * The finding's name in output. For a slot it is the verdict's label, except in a headroom alert;
+   * otherwise it is the kind's label.
+   */
   public String name() {
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();
   }

@@ -13,7 +13,7 @@ public final class Human {
 
   private Human() {}
 
-  /** A size, for example {@code 4.8 GiB}; two digits at least. */
+  /** Formats a size with at least two digits, for example {@code 4.8 GiB}. */
   public static String bytes(long bytes) {
     return bytes((double) bytes);
   }
@@ -30,7 +30,9 @@ public final class Human {
     return (bytes < 0 ? "−" : "") + text(format, value, UNITS[unit]);
   }
 
-  /** A time in two units at most, for example {@code 3 h 12 min}; the rest is cut off. */
+  /**
+   * Formats a duration in at most two units, for example {@code 3 h 12 min}; the rest is truncated.
+   */
   public static String time(Duration time) {
     if (time.compareTo(Duration.ofSeconds(10)) < 0) {
       double seconds = time.toMillis() / MILLIS;
@@ -56,17 +58,17 @@ public final class Human {
         : text("%d %s %d %s", large, unit, small, smallUnit);
   }
 
-  /** A finite number of seconds; more than a Duration can hold is cut off there. */
+  /** Formats a finite number of seconds as a duration. A value too large to convert is capped. */
   public static String seconds(double seconds) {
     return time(Duration.ofMillis(Math.round(seconds * MILLIS)));
   }
 
-  /** A number in groups of three digits, for example {@code 50,000,000}. */
+  /** Formats a number in groups of three digits, for example {@code 50,000,000}. */
   public static String count(long count) {
     return text("%,d", count);
   }
 
-  /** Number and noun: {@code 1 slot}, {@code 2 slots}. */
+  /** Formats a number with its noun in the singular or plural: {@code 1 slot}, {@code 2 slots}. */
   public static String several(long count, String noun) {
     return count == 1 ? "1 " + noun : "%s %ss".formatted(count(count), noun);
   }

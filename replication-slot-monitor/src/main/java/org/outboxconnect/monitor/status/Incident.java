@@ -14,7 +14,7 @@ import org.outboxconnect.monitor.verdict.Severity;
 /**
  * A finding together with those that follow from it.
  *
- * @param cause has the highest severity of them all
+ * @param cause the finding that explains the others, raised to the highest severity among them all
  */
 public record Incident(Finding cause, List<Finding> effects) {
 
@@ -38,8 +38,9 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * The finding with the actions of its cause, so that the alerts of one incident agree. A spill
-   * helps whatever has stalled the slot, so its offer stays.
+   * Returns the finding with the actions of its cause, so that the alerts of one incident agree. An
+   * action that offers a spill is kept, because a spill helps regardless of why the slot has
+   * stalled.
    */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
     Finding cause = causeOf(finding, all, status);
@@ -73,8 +74,8 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * One outbox's fault does not explain a finding about a slot or connector that other outboxes
-   * share.
+   * Whether one finding can be the cause of another. One outbox's fault does not explain a finding
+   * about a slot or connector that other outboxes share.
    */
   private static boolean mayAffect(Finding cause, Finding effect, MonitorStatus status) {
     return cause.outbox() == null
@@ -95,7 +96,10 @@ public record Incident(Finding cause, List<Finding> effects) {
         == 1;
   }
 
-  /** Its slots. The empty name stands for the polling relay, if a database has only one. */
+  /**
+   * Identifies the relays that a finding is about, by the names of their slots. The empty name
+   * stands for the polling relay, if a database has only one.
+   */
   private static List<String> relays(Finding finding, MonitorStatus status) {
     Subject subject = finding.subject();
     if (finding.outbox() != null) {

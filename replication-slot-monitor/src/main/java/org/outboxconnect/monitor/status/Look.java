@@ -18,7 +18,7 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
  * @param outboxes the status of each outbox of the database
  * @param writtenBytes WAL written while the monitor was polling; resets when the monitor restarts
  * @param took how long the poll took
- * @param commands for its database
+ * @param commands writes the commands for its database
  */
 public record Look(
     ServerSample sample,
@@ -29,14 +29,14 @@ public record Look(
     Duration took,
     Commands commands) {
 
-  /** Copies. */
+  /** Copies the collections. */
   public Look {
     slots = List.copyOf(slots);
     trends = Map.copyOf(trends);
     outboxes = List.copyOf(outboxes);
   }
 
-  /** For a database whose address is unknown. */
+  /** Creates the result for a database whose address is unknown. */
   public Look(
       ServerSample sample,
       List<SlotAssessment> slots,
@@ -47,7 +47,7 @@ public record Look(
     this(sample, slots, trends, outboxes, writtenBytes, took, Commands.UNKNOWN);
   }
 
-  /** When it was taken, by the monitor's clock. */
+  /** The time of the poll, by the monitor's clock. */
   public Instant at() {
     return sample.takenAt();
   }

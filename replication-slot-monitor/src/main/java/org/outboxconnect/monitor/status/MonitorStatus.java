@@ -20,7 +20,7 @@ public record MonitorStatus(
     List<ConnectorStatus> connectors,
     List<CanaryStatus> canaries) {
 
-  /** Copies. */
+  /** Copies the lists. */
   public MonitorStatus {
     servers = List.copyOf(servers);
     connectors = List.copyOf(connectors);

@@ -15,7 +15,7 @@ import org.outboxconnect.monitor.sample.Surroundings;
  * The result of one probe of a server. A probe that reads one value per slot or outbox has failed
  * if any of them failed.
  *
- * @param probe a word in lower case
+ * @param probe the probe's name, in lower case
  * @param reading its result
  */
 public record ProbeResult(String probe, Reading<?> reading) {

@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  */
 public record ServerOutbox(String server, OutboxStatus outbox, boolean stale) {
 
-  /** Its table with the schema; unique in its server. */
+  /** The outbox's table name with its schema, which is unique for the configured server. */
   public String name() {
     OutboxWatch watch = outbox.sample().watch();
     return "%s.%s".formatted(watch.schema(), watch.table());

@@ -33,7 +33,7 @@ public record ServerStatus(
   /** The status is stale after this many poll intervals without a successful poll. */
   public static final int STALE_INTERVALS = 3;
 
-  /** Copies. */
+  /** Copies the list of events. */
   public ServerStatus {
     events = List.copyOf(events);
   }
@@ -47,7 +47,7 @@ public record ServerStatus(
    */
   public record Event(Instant at, String kind, String text) {}
 
-  /** Before the first poll. */
+  /** Returns the status of a server before its first poll. */
   public static ServerStatus starting(String server) {
     return new ServerStatus(server, null, null, null, 0, 0, List.of());
   }
@@ -57,7 +57,7 @@ public record ServerStatus(
     return look != null && failure == null;
   }
 
-  /** What is known about its outboxes. */
+  /** The server's outboxes as of the last successful poll. */
   Stream<ServerOutbox> outboxes(boolean stale) {
     return Stream.ofNullable(look)
         .flatMap(seen -> seen.outboxes().stream())

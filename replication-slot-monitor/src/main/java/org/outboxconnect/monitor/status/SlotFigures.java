@@ -22,7 +22,7 @@ import org.outboxconnect.monitor.verdict.Absence;
  *     longer
  * @param inactive how long the slot has been inactive, according to the server or the monitor
  * @param catalogXminAge transactions since the oldest row version of catalogs that is kept
- * @param spilledBytes written to disk to decode large transactions
+ * @param spilledBytes bytes written to disk to decode large transactions
  */
 public record SlotFigures(
     @Nullable Long retainedBytes,

@@ -16,7 +16,7 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 public record SlotStatus(
     String server, Look look, SlotAssessment assessment, List<SlotPoint> trend, boolean stale) {
 
-  /** Copies. */
+  /** Copies the trend. */
   public SlotStatus {
     trend = List.copyOf(trend);
   }

@@ -19,7 +19,7 @@ public record Subject(String server, Type type, String schema, String name) {
     SERVER
   }
 
-  /** A server itself. */
+  /** Returns the subject that stands for a server itself. */
   public static Subject of(String server) {
     return new Subject(server, Type.SERVER, "", server);
   }

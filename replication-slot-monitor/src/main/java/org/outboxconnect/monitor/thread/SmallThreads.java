@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Makes daemon threads with a stack of half a mebibyte: enough for a TLS handshake, and half of
+ * Creates daemon threads with a stack of half a mebibyte: enough for a TLS handshake, and half of
  * what the JVM reserves by default. Safe for use by many threads.
  */
 public final class SmallThreads implements ThreadFactory {
@@ -14,7 +14,7 @@ public final class SmallThreads implements ThreadFactory {
 
   private final String name;
 
-  /** Makes threads of this name. */
+  /** Creates a factory whose threads have this name. */
   public SmallThreads(String name) {
     this.name = requireNonNull(name, "name");
   }

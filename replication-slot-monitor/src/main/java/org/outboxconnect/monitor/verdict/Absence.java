@@ -18,7 +18,7 @@ import org.outboxconnect.monitor.sample.WalSender;
  */
 public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
 
-  /** For a missing slot. */
+  /** The value for a missing slot, for which neither time is known. */
   public static final Absence UNKNOWN = new Absence(null, null);
 
   static Absence of(SlotSample slot, SlotHistory moves) {
@@ -27,12 +27,18 @@ public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
         slot.use().active() ? null : inactive(slot, moves));
   }
 
-  /** A consumer that has never sent a status update counts as silent since it connected. */
+  /**
+   * How long the consumer has been silent. One that has never sent a status update counts as silent
+   * since it connected.
+   */
   private static Duration silence(WalSender sender, SlotHistory moves) {
     return sender.replyTime() == null ? moves.samePid() : longer(sender.replyAge(), moves.silent());
   }
 
-  /** A synced copy on a standby never has a consumer, so only the server's value applies. */
+  /**
+   * How long the slot has been inactive. A synced copy on a standby never has a consumer, so only
+   * the server's value applies to it.
+   */
   static @Nullable Duration inactive(SlotSample slot, SlotHistory moves) {
     Duration told = slot.use().inactiveFor();
     return slot.isSyncedCopy() ? told : longer(told, moves.inactive());

@@ -22,12 +22,12 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param expectations the slots that should be there
  * @param limits limits that the server cannot report
  * @param thresholds the thresholds of the rules
- * @param commands for the server's database
+ * @param commands writes the commands for the server's database
  */
 public record Assessor(
     Expectations expectations, Limits limits, Thresholds thresholds, Commands commands) {
 
-  /** For a database whose address is unknown. */
+  /** Creates an assessor for a database whose address is unknown. */
   public Assessor(Expectations expectations, Limits limits, Thresholds thresholds) {
     this(expectations, limits, thresholds, Commands.UNKNOWN);
   }

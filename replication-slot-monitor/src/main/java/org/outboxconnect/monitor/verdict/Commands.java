@@ -14,24 +14,24 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /**
  * Writes the commands in an action with the real addresses and names, and without logins.
  *
- * @param database its URL; empty if unknown
- * @param connector null if unknown
+ * @param database the database's URL; empty if unknown
+ * @param connector the connector that the commands name; null if unknown
  */
 public record Commands(String database, @Nullable ConnectSample connector) {
 
-  /** For a database and a connector whose addresses are unknown. */
+  /** The commands for a database and a connector whose addresses are unknown. */
   public static final Commands UNKNOWN = new Commands("", null);
 
   /** How the action that offers {@code outboxctl spill} begins. */
   public static final String SPILL =
       "To release the slot's WAL meanwhile without losing events, run ";
 
-  /** The same for another connector. */
+  /** Returns the commands for the same database and another connector. */
   public Commands of(@Nullable ConnectSample other) {
     return new Commands(database, other);
   }
 
-  /** The same for the database of a slot, which need not be the monitored one. */
+  /** Returns the commands for the database of a slot, which need not be the monitored one. */
   public Commands in(@Nullable SlotSample slot) {
     String name = slot == null ? null : slot.identity().database();
     return name == null || database.isEmpty()
@@ -42,7 +42,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
             connector);
   }
 
-  /** An outboxctl command in backticks. */
+  /** Formats an outboxctl command in backticks, with the known addresses as options. */
   String outboxctl(String arguments) {
     return "`outboxctl %s%s%s`"
         .formatted(
@@ -54,12 +54,15 @@ public record Commands(String database, @Nullable ConnectSample connector) {
                     .formatted(shellWord(connector.url()), shellWord(connector.connector())));
   }
 
-  /** The same for one outbox. */
+  /** Formats an outboxctl command for one outbox. */
   String outboxctl(String command, RelayStatus outbox) {
     return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));
   }
 
-  /** Other stores have no schemas to choose between. */
+  /**
+   * Returns the {@code --schema} option, or an empty string for stores other than PostgreSQL, which
+   * have no schemas to choose between.
+   */
   String inSchema(String name) {
     return StoreUrl.isStoreUrl(database) ? "" : " --schema " + shellWord(name);
   }
@@ -71,7 +74,11 @@ public record Commands(String database, @Nullable ConnectSample connector) {
             + shellWord(outbox.home().replaceAll("(?s)^\"(.*)\"$", "$1").replace("\"\"", "\""));
   }
 
-  /** Creates a deleted connector. By default, install gives a connector and its slot one name. */
+  /**
+   * Formats the {@code outboxctl install} command that recreates a deleted connector. If the
+   * connector's name is unknown, it uses the slot's, because install gives both the same name by
+   * default.
+   */
   String install(RelayStatus outbox, @Nullable String name, String worker) {
     String known = name != null ? name : outbox.isPolling() ? null : outbox.slots().get(0);
     String unsharded =
@@ -95,7 +102,10 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return outboxctl("recover" + schema(outbox)) + " (docs/operations/slot-recovery.md)";
   }
 
-  /** An action and its request to Kafka Connect. No name is guessed for an unknown connector. */
+  /**
+   * Appends the curl command for a Kafka Connect request to an action. If the connector is unknown,
+   * it returns the action alone instead of guessing a name.
+   */
   String request(String action, String method, String path) {
     return connector == null || connector.url() == null
         ? action

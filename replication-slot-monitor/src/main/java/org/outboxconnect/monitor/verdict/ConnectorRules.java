@@ -16,7 +16,8 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 public final class ConnectorRules {
 
   /**
-   * The monitor cannot detect that skipped events were resent, so it reports a skip for this long.
+   * How long skipped events are reported. The report expires because the monitor cannot detect that
+   * they were resent.
    */
   private static final Duration REMEMBERED = Duration.ofHours(1);
 
@@ -50,9 +51,9 @@ public final class ConnectorRules {
   /**
    * Describes an outbox that nothing reads, and whose connector does not exist.
    *
-   * @param name null if unknown
+   * @param name the connector's name; null if unknown
    * @param worker the URL of Kafka Connect
-   * @param outbox null in the one-table setup
+   * @param outbox the outbox's status; null in the one-table setup
    */
   public static Diagnosis missing(
       @Nullable String name, String worker, @Nullable RelayStatus outbox, Commands commands) {
@@ -113,8 +114,12 @@ public final class ConnectorRules {
   }
 
   /**
-   * A connector confirms only offsets that Connect has stored, so a slot beyond them was recreated,
-   * or the offsets were changed. Once the connector moves on, only the slot's statistics show it.
+   * Detects that events may have been skipped, because the slot is ahead of Connect's offsets or
+   * was recreated.
+   *
+   * <p>A connector confirms only offsets that Connect has stored, so a slot beyond them was
+   * recreated, or the offsets were changed. Once the connector moves on, only the slot's statistics
+   * show it.
    */
   static Optional<Judgement> gap(Situation now) {
     Duration ahead = now.history().aheadOfConnect();
@@ -146,8 +151,8 @@ public final class ConnectorRules {
   }
 
   /**
-   * PostgresConnector discards every change below its offset. OutboxCdcSource resumes from the
-   * slot.
+   * Detects a connector whose offset is beyond the end of WAL. PostgresConnector then discards
+   * every change below its offset, whereas OutboxCdcSource resumes from the slot.
    */
   static Optional<Judgement> offsetBeyondWal(Situation now) {
     Optional<Duration> since = now.history().sinceOffsetBeyondWal();
@@ -179,7 +184,10 @@ public final class ConnectorRules {
                         WRITE_AGAIN));
   }
 
-  /** The connector confirms what it filters out, so the slot looks healthy. */
+  /**
+   * Detects a connector whose settings filter out an outbox's events. The connector confirms what
+   * it filters out, so the slot looks healthy.
+   */
   static Optional<Judgement> skipsOutbox(Situation now) {
     ConnectSample connector = now.connector().orElse(null);
     Capture capture = connector == null ? null : connector.capture();

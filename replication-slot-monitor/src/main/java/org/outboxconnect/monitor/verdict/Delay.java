@@ -15,7 +15,9 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 record Delay(Duration time, boolean includesFlush) {
 
   /**
-   * Our connectors report what Kafka has acknowledged. PostgresConnector only writes heartbeats.
+   * Returns the delay that {@code outbox_status} reports, if any. Our connectors report what Kafka
+   * has acknowledged. PostgresConnector only writes heartbeats, so its delay includes the wait for
+   * an offset flush.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

@@ -17,7 +17,7 @@ public record Diagnosis(FindingKind kind, Severity severity, String cause, List<
     actions = List.copyOf(actions);
   }
 
-  /** The same with the actions as arguments. */
+  /** Creates a diagnosis with the actions as separate arguments. */
   public static Diagnosis of(FindingKind kind, Severity severity, String cause, String... actions) {
     return new Diagnosis(kind, severity, cause, List.of(actions));
   }

@@ -53,7 +53,8 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   }
 
   /**
-   * Not reported as NEEDS_REPAIR, which would count as the cause of a failed or missing connector.
+   * Diagnoses events that the relay holds because it cannot write to their topic. This is not
+   * reported as NEEDS_REPAIR, which would count as the cause of a failed or missing connector.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =
@@ -114,7 +115,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     return "a member of outbox_housekeeper" + status.roleSuffix();
   }
 
-  /** A call whose last argument is the outbox. */
+  /** Formats a call of an SQL function whose last argument is the outbox. */
   private String call(String function, String arguments) {
     return "`SELECT %s.%s(%s'%s')`"
         .formatted(status.home(), function, arguments, status.table().replace("'", "''"));

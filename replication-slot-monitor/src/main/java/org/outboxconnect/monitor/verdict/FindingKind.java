@@ -76,7 +76,7 @@ public enum FindingKind {
     this.verdict = verdict;
   }
 
-  /** The first kind that has a verdict; null for the verdicts of a healthy slot. */
+  /** The first kind that has the given verdict; null for the verdicts of a healthy slot. */
   static @Nullable FindingKind of(Verdict verdict) {
     return verdict == Verdict.UNKNOWN
         ? STATUS_UNKNOWN

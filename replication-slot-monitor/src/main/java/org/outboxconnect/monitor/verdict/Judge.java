@@ -24,7 +24,7 @@ final class Judge {
   private static final Set<Verdict> STALLED =
       Set.of(Verdict.LAGGING, Verdict.COMMIT_BLOCKED, Verdict.FROZEN_CONSUMER, Verdict.NO_CONSUMER);
 
-  /** Each of these applies independently of the others. */
+  /** The rules for faults, each of which applies independently of the others. */
   private static final List<Function<Situation, Optional<Judgement>>> FAULTS =
       List.of(
           SlotRules::lost,
@@ -39,7 +39,10 @@ final class Judge {
           SlotRules::unsynced,
           SlotRules::unexpected);
 
-  /** Why the slot advances or not, the most certain cause first. Only the first match applies. */
+  /**
+   * The rules that explain why the slot advances or not, the most certain cause first. Only the
+   * first match applies.
+   */
   private static final List<Function<Situation, Optional<Judgement>>> MOVEMENT =
       List.of(
           StallRules::frozen,
@@ -70,7 +73,10 @@ final class Judge {
         .toList();
   }
 
-  /** A lost slot cannot advance, so no movement rule applies to it. */
+  /**
+   * Returns the judgement of the first movement rule that matches. A lost slot cannot advance, so
+   * none applies to it.
+   */
   private static Optional<Judgement> movement(Situation now) {
     return now.slot().isLost()
         ? Optional.empty()

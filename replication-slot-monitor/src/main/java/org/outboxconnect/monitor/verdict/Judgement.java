@@ -30,9 +30,9 @@ public record Judgement(
   private static final int ACTIONS = 3;
 
   /**
-   * One number.
+   * A number that supports a verdict.
    *
-   * @param name with its unit at the end, for example {@code retained_bytes}
+   * @param name its name, with its unit at the end, for example {@code retained_bytes}
    * @param value its value
    */
   public record Evidence(String name, double value) {}
@@ -103,7 +103,7 @@ public record Judgement(
       return bytes == null ? this : count(name + "_bytes", bytes);
     }
 
-    /** Beyond 2^53 the number is rounded. */
+    /** Adds a count as evidence. Beyond 2^53 the number is rounded. */
     Draft count(String name, long count) {
       return number(name, (double) count);
     }

@@ -69,7 +69,10 @@ final class NonSlotWalRules {
         .toList();
   }
 
-  /** The slot with the lowest LSN retains the most WAL. */
+  /**
+   * The first LSN that a slot retains, for sorting. The slot with the lowest LSN retains the most
+   * WAL.
+   */
   private static long keptFrom(@Nullable SlotSample slot) {
     return slot == null || slot.keptFrom() == null ? Long.MAX_VALUE : slot.keptFrom().bytes();
   }

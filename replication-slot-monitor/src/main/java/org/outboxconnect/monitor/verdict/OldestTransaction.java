@@ -12,7 +12,10 @@ final class OldestTransaction {
 
   private OldestTransaction() {}
 
-  /** Considers sessions and prepared transactions; empty if none exists or none is visible. */
+  /**
+   * Returns the oldest of the sessions' and the prepared transactions; empty if none exists or none
+   * is visible.
+   */
   static Optional<Oldest> of(Surroundings around) {
     return Stream.of(around.writers(), around.prepared())
         .flatMap(reading -> reading.value().stream())

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Replaces the actions that need the full installation. The one-table setup has no SQL functions,
  * fallback rows or safety copies, and {@code outboxctl} cannot repair it.
  *
- * @param commands for the slot's connector
+ * @param commands writes the commands for the slot's connector
  */
 record OneTableAdvice(Commands commands) {
   static final String PRESET = "connector-configs/outbox-one-table.json";

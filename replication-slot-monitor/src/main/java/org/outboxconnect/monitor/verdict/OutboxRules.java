@@ -31,7 +31,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param slots the slots that relay it
  * @param limits the thresholds
  * @param connector the connector that relays it; null if it is unknown or there are several
- * @param commands for its database and connector
+ * @param commands writes the commands for its database and connector
  */
 public record OutboxRules(
     OutboxSample outbox,
@@ -49,7 +49,7 @@ public record OutboxRules(
   private static final Set<FindingKind> BROKEN_SLOT =
       Set.of(FindingKind.SLOT_LOST, FindingKind.SLOT_MISSING, FindingKind.PUBLICATION_WRONG);
 
-  /** For an outbox whose connector is unknown. */
+  /** Creates the rules for an outbox whose connector is unknown. */
   public OutboxRules(
       OutboxSample outbox,
       @Nullable Duration estimate,
@@ -58,7 +58,7 @@ public record OutboxRules(
     this(outbox, estimate, slots, limits, null);
   }
 
-  /** For a database whose address is unknown. */
+  /** Creates the rules for a database whose address is unknown. */
   public OutboxRules(
       OutboxSample outbox,
       @Nullable Duration estimate,
@@ -105,7 +105,7 @@ public record OutboxRules(
         : summary();
   }
 
-  /** The same for some of the diagnoses. */
+  /** Returns the first of the given diagnoses, or how long events wait if there is none. */
   public Lateness summarize(List<Diagnosis> diagnoses) {
     Duration oldest = Objects.requireNonNullElse(oldest(), Duration.ZERO);
     String healthy =
@@ -136,8 +136,9 @@ public record OutboxRules(
   }
 
   /**
-   * Without heartbeats: how long a slot with unconfirmed WAL has had no connector. In the one-table
-   * setup the lag does not matter, because one event can be too small to count as lag.
+   * How long a slot with unconfirmed WAL has had no connector; empty if heartbeats report the
+   * relay's progress. In the one-table setup the lag does not matter, because one event can be too
+   * small to count as lag.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -193,7 +194,10 @@ public record OutboxRules(
                 "Otherwise fix the cause in its trace, the brokers or the worker's log, then restart it")));
   }
 
-  /** Without a known connector, the relay may run inside an application. */
+  /**
+   * Diagnoses late events of a polled outbox that has no known connector. Its relay may run inside
+   * an application.
+   */
   private Diagnosis latePolling(String late, Severity severity, RelayStatus status) {
     boolean isAbsent = status.instances().isEmpty();
     return Diagnosis.of(
@@ -209,7 +213,10 @@ public record OutboxRules(
         "Read the last publish error: " + commands.outboxctl("status", status));
   }
 
-  /** The delay does not show whether events wait for a parked one, or the relay has stalled too. */
+  /**
+   * Diagnoses late events of an outbox that has parked events. The delay does not show whether they
+   * wait for a parked event, or the relay has stalled too.
+   */
   private Diagnosis lateBehindParked(Delay delay, Severity severity, RelayStatus status) {
     return Diagnosis.of(
         OLDEST_UNPUBLISHED_TOO_OLD,
@@ -291,11 +298,11 @@ public record OutboxRules(
 
   private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
     OutboxProblem problem = problemOf(status);
-    if (problem == null || status.waitsForTopic()) { // EventRules reports the latter
+    if (problem == null || status.waitsForTopic()) { // EventRules reports a wait for a topic
       return Optional.empty();
     }
 
-    // A released polling connector does not register, so the database expects a slot for it.
+    // An older polling connector does not register, so the database expects a slot for it.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

@@ -21,7 +21,10 @@ final class ProgressRules {
 
   private ProgressRules() {}
 
-  /** The spilled bytes grow while the transaction is still open, before any event is late. */
+  /**
+   * Detects that decoding is spilling one large transaction to disk. The spilled bytes grow while
+   * the transaction is still open, before any event is late.
+   */
   static Optional<Judgement> giantTransaction(Situation now) {
     Duration spilling = now.history().spilling();
     if (!now.isResponsive()
@@ -42,7 +45,10 @@ final class ProgressRules {
             "Split such jobs, or raise logical_decoding_work_mem");
   }
 
-  /** Creating a slot waits for every open write transaction of the server. */
+  /**
+   * Detects a slot whose creation is blocked. Creating a slot waits for every open write
+   * transaction of the server.
+   */
   static Optional<Judgement> creating(Situation now) {
     return OldestTransaction.of(now.server().around())
         .filter(
@@ -61,8 +67,8 @@ final class ProgressRules {
   }
 
   /**
-   * {@code confirmed_flush_lsn} advances but {@code restart_lsn} does not. Read-only transactions
-   * pin nothing.
+   * Detects an open write transaction that pins WAL: {@code confirmed_flush_lsn} advances but
+   * {@code restart_lsn} does not. Read-only transactions pin nothing.
    */
   static Optional<Judgement> transactionPinned(Situation now) {
     Duration flat = now.history().restartFlat();
@@ -105,7 +111,10 @@ final class ProgressRules {
     return Optional.empty();
   }
 
-  /** Without an event or a heartbeat, the connector cannot confirm the WAL of other tables. */
+  /**
+   * Detects a slot that retains WAL because its outbox is idle. Without an event or a heartbeat,
+   * the connector cannot confirm the WAL of other tables.
+   */
   static Optional<Judgement> idlePinned(Situation now) {
     if (!now.isLogical()
         || !now.isResponsive()
@@ -129,8 +138,8 @@ final class ProgressRules {
   }
 
   /**
-   * Applies when no more specific rule does. Late events have their own alert, so they are only
-   * noted.
+   * Detects a slot whose reader is falling behind, when no more specific rule applies. Late events
+   * have their own alert, so by themselves they give only severity INFO.
    */
   static Optional<Judgement> lagging(Situation now) {
     boolean growing =

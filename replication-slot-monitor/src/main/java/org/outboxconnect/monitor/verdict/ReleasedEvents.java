@@ -7,7 +7,10 @@ import java.util.function.Predicate;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** A parked event is old when it is released, so the relay gets one poll to publish it. */
+/**
+ * Suppresses the finding about late events for one poll after parked events were released. A parked
+ * event is already old when it is released, so the relay gets one poll to publish it.
+ */
 public final class ReleasedEvents {
 
   private final Map<OutboxWatch, Long> parkedWhileOnTime = new HashMap<>();

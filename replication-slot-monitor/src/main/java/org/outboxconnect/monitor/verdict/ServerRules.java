@@ -26,20 +26,24 @@ public final class ServerRules {
   private ServerRules() {}
 
   /**
-   * A server whose polls fail.
+   * Diagnoses a server whose polls fail.
    *
-   * @param since the time since the last successful one; null if there was none
+   * @param since the time since the last successful poll; null if there was none
    */
   public static Diagnosis unreachable(@Nullable String since, @Nullable Reading<?> failure) {
     return unreachable(since, failure, false);
   }
 
-  /** The same for a server that is known to have a one-table setup, or not. */
+  /**
+   * Diagnoses a server whose polls fail, with advice that depends on whether it has a one-table
+   * setup.
+   */
   public static Diagnosis unreachable(
       @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
     if (failure instanceof Reading.Unknown<?> unknown
         && unknown.reason() == Reading.Reason.NOT_REPLICATING) {
-      // The same kind, because it pages, and holds the findings that cannot be confirmed now.
+      // This is also SERVER_UNREACHABLE, because that kind pages on-call, and the alerts that
+      // cannot be confirmed now keep firing while it lasts.
       return Diagnosis.of(
           SERVER_UNREACHABLE,
           Severity.CRITICAL,
@@ -62,7 +66,7 @@ public final class ServerRules {
   }
 
   /**
-   * Why outboxes or dead letters may go unnoticed.
+   * Diagnoses why outboxes or dead letters may go unnoticed.
    *
    * @param isCovered whether this database's outboxes are listed, or watched on its primary
    * @param seesOutbox whether the monitor watches any outbox on any server
@@ -109,7 +113,10 @@ public final class ServerRules {
             .formatted(Installations.IN_EITHER_SCHEMA));
   }
 
-  /** A primary that can choose, or has chosen, an outbox's connector as a synchronous standby. */
+  /**
+   * Diagnoses a primary that can choose, or has chosen, an outbox's connector as a synchronous
+   * standby.
+   */
   public static Optional<Diagnosis> synchronousStandby(ServerSample sample) {
     SynchronousStandbys standbys =
         new SynchronousStandbys(
@@ -134,7 +141,7 @@ public final class ServerRules {
         "Then " + SynchronousStandbys.FIX);
   }
 
-  /** The dead letters of one consumer, with their number and age in words. */
+  /** Diagnoses the dead letters of one consumer, given their number and age in words. */
   public static Diagnosis deadLetters(
       DeadLetters rows, String count, String age, Commands commands) {
     String options = " --consumer " + shellWord(rows.consumer()) + commands.inSchema(rows.schema());

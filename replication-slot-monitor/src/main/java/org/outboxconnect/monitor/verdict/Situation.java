@@ -33,7 +33,7 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param stuck whether it is not catching up
  * @param limits the thresholds of the rules
  * @param expectations the slots that should be there
- * @param commands for its database and connector
+ * @param commands writes the commands for its database and connector
  */
 record Situation(
     ServerSample server,
@@ -71,7 +71,7 @@ record Situation(
     return value != null && value > bytes;
   }
 
-  /** The configuration names the slot, or a registered or one-table outbox uses it. */
+  /** Whether the configuration names the slot, or a registered or one-table outbox uses it. */
   boolean isExpected() {
     return expectations.slots().contains(slot.name())
         || outboxes().stream().anyMatch(OutboxSample::needsItsSlots);
@@ -85,7 +85,10 @@ record Situation(
     return server.isOneTableSlot(slot.name());
   }
 
-  /** The connector writes heartbeats that only the WAL contains, so it should keep confirming. */
+  /**
+   * Whether the slot belongs to a one-table setup whose connector writes heartbeats. Only the WAL
+   * contains those, and the connector should keep confirming them.
+   */
   boolean hasOneTableHeartbeats() {
     return isOneTable()
         && connector()
@@ -112,12 +115,18 @@ record Situation(
     return Objects.requireNonNullElse(Absence.inactive(slot, history), Duration.ZERO);
   }
 
-  /** WAL has been pending for longer than an offset flush explains, while the connector ran. */
+  /**
+   * Whether WAL has been unconfirmed for longer than an offset flush explains, while the connector
+   * was running.
+   */
   boolean isUnconfirmed() {
     return reached(history.unconfirmed(), limits.confirmFlat()) && !hasJustResumed();
   }
 
-  /** A connector confirms nothing until its first offset flush, however long it was stopped. */
+  /**
+   * Whether the slot was unused, or its connector paused, a short time ago. A connector confirms
+   * nothing until its first offset flush, however long it was stopped.
+   */
   boolean hasJustResumed() {
     return history.wasHalted(limits.confirmFlat());
   }
@@ -136,7 +145,10 @@ record Situation(
         .findFirst();
   }
 
-  /** A spill moves the slot past Connect's offset. The status reports any other move as a gap. */
+  /**
+   * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot
+   * past that offset, and the outbox's status reports any other such move as a gap.
+   */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
   }
@@ -146,8 +158,8 @@ record Situation(
   }
 
   /**
-   * Heartbeats show that events are late. The delay is that of the slowest shard, which may be
-   * another.
+   * Whether heartbeats show that this slot's events are late. A sharded outbox reports the delay of
+   * its slowest shard, which may be another slot, so it counts only while this slot is inactive.
    */
   boolean isLate() {
     return outboxes().stream()

@@ -20,13 +20,16 @@ final class SlotRules {
 
   static final String RESTORES_COPIES = ", which reports how many safety copies it restores";
 
-  /** An event that is both restored and written again arrives twice. */
+  /**
+   * The advice to write again only the events of a reported gap. An event that is both restored and
+   * written again arrives twice.
+   */
   static final String WRITE_ONLY_THE_GAP =
       "Write events again only if recover reports a possible gap, and only those missing from that gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";
 
   private SlotRules() {}
 
-  /** A lost slot has no positions, so a lag computed from them would look healthy. */
+  /** Detects a lost slot. It has no positions, so a lag computed from them would look healthy. */
   static Optional<Judgement> lost(Situation now) {
     if (!now.slot().isLost()) {
       return Optional.empty();
@@ -88,7 +91,10 @@ final class SlotRules {
                         watch.table()));
   }
 
-  /** A lost slot still shows a horizon, but no longer holds it. */
+  /**
+   * Detects a slot whose xmin or catalog_xmin is so old that it holds back vacuum. A lost slot
+   * still shows a horizon, but no longer holds it.
+   */
   static Optional<Judgement> horizon(Situation now) {
     SlotSample.Holds holds = now.slot().holds();
     long age =
@@ -109,7 +115,11 @@ final class SlotRules {
             DROP_WARNING);
   }
 
-  /** Typically left from when the standby was the primary. It also blocks the sync of that slot. */
+  /**
+   * Detects an unused logical slot on a standby that is not synced from the primary. It is
+   * typically left from when the standby was the primary, and also blocks the sync of the primary's
+   * slot.
+   */
   static Optional<Judgement> orphaned(Situation now) {
     if (!now.server().isStandby()
         || !now.isLogical()
@@ -128,7 +138,10 @@ final class SlotRules {
             "Check that the primary's slot is then synced: `SELECT slot_name, synced FROM pg_replication_slots`");
   }
 
-  /** The same fault as the primary sees it, or another reason why a standby has no copy. */
+  /**
+   * Detects on the primary that a standby has no usable copy of a failover slot. The cause can be
+   * the fault that {@link #orphaned} detects on the standby, or another one.
+   */
   static Optional<Judgement> unsynced(Situation now) {
     Duration lasted = now.history().unsynced();
     if (!reached(lasted, StandbyCopy.PATIENCE)

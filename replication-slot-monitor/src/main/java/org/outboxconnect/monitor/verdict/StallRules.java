@@ -15,14 +15,18 @@ import org.outboxconnect.monitor.sample.WalSender;
 /** Reasons why a slot does not advance at all. */
 final class StallRules {
 
-  /** One or two restarts without progress are normal. */
+  /**
+   * How many sessions without progress count as a reconnect loop. One or two restarts without
+   * progress are normal.
+   */
   private static final int RECONNECTS = 3;
 
   private StallRules() {}
 
   /**
-   * The slot stays active until {@code wal_sender_timeout} closes the connection, and the connector
-   * is still frozen after that. If the slot is at its cap, the checkpointer waits for it.
+   * Detects a consumer that has stopped sending status updates. The slot stays active until
+   * {@code wal_sender_timeout} closes the connection, and the connector is still frozen after that.
+   * If the slot is at its cap, the checkpointer waits for it.
    */
   static Optional<Judgement> frozen(Situation now) {
     Duration silent = now.isActive() ? now.history().silent() : now.history().silentAtDisconnect();
@@ -70,8 +74,9 @@ final class StallRules {
   }
 
   /**
-   * An unused slot alone is no fault: connectors restart, and a new replica replays for hours. It
-   * counts sooner if events are late, or if Kafka Connect reports the connector as running.
+   * Detects a slot that has no consumer. An unused slot alone is not a fault: connectors restart,
+   * and a new replica replays for hours. It counts sooner if events are late, or if Kafka Connect
+   * reports the connector as running.
    */
   static Optional<Judgement> disconnected(Situation now) {
     boolean contradicted =
@@ -108,7 +113,11 @@ final class StallRules {
             SlotRules.DROP_WARNING);
   }
 
-  /** A monitor that is not given Kafka Connect cannot tell that a connector was deleted. */
+  /**
+   * Returns advice on recreating a deleted connector, or an empty string if the connector is known
+   * or the slot has no registered outbox. A monitor without access to Kafka Connect cannot tell
+   * that a connector was deleted.
+   */
   private static String howToCreate(Situation now) {
     return now.outboxes().stream()
         .flatMap(outbox -> Stream.ofNullable(outbox.status()))
@@ -121,7 +130,10 @@ final class StallRules {
         .orElse("");
   }
 
-  /** A failover slot is never a spare: its connector should have followed the promotion. */
+  /**
+   * Whether a failover slot without heartbeats has been inactive for too long. A failover slot is
+   * never a spare: its connector should have followed the promotion.
+   */
   private static boolean isAbandoned(Situation now) {
     return Boolean.TRUE.equals(now.slot().flags().failover())
         && !now.hasHeartbeats()
@@ -159,7 +171,10 @@ final class StallRules {
         : Severity.INFO;
   }
 
-  /** From PostgreSQL 17, a failover slot sends changes only after its standbys have them. */
+  /**
+   * Detects a slot that waits for a standby. From PostgreSQL 17, a failover slot sends changes only
+   * after its standbys have them.
+   */
   static Optional<Judgement> heldForStandby(Situation now) {
     if (!now.isUnconfirmed()
         || now.sender()
@@ -181,7 +196,10 @@ final class StallRules {
             "If it is gone permanently, remove its slot from synchronized_standby_slots and reload");
   }
 
-  /** The slot looks active at almost every poll. */
+  /**
+   * Detects a consumer that keeps reconnecting without confirming anything. Its slot looks active
+   * at almost every poll.
+   */
   static Optional<Judgement> reconnecting(Situation now) {
     Duration window = now.limits().trendWindow();
     boolean pending =
@@ -211,7 +229,10 @@ final class StallRules {
             "If a large transaction exceeds wal_sender_timeout, raise that for the connector's role, such as to 10 minutes");
   }
 
-  /** A working connector confirms its heartbeats, even when Kafka has acknowledged every event. */
+  /**
+   * Detects a connector that receives changes but confirms none. A working connector confirms its
+   * heartbeats, even when Kafka has acknowledged every event.
+   */
   static Optional<Judgement> commitBlocked(Situation now) {
     if (!now.isResponsive()
         || !now.isDecoded()

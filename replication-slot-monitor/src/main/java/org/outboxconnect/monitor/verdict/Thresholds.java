@@ -9,31 +9,34 @@ import java.util.List;
  *
  * @param silentWarning time without a status update from the consumer; three times Debezium's
  *     status interval of 10 s
- * @param silentCritical the same; {@code wal_sender_timeout} ends the connection after 60 s by
- *     default, if at all
- * @param inactiveWarning no consumer while retained bytes grow; a connector's restart takes less
- * @param inactiveCritical the same
- * @param waitingCritical age of events that no relay reads, and of an outbox's oldest event
+ * @param silentCritical the critical level of that silence; {@code wal_sender_timeout} ends the
+ *     connection after 60 s by default, if at all
+ * @param inactiveWarning time without a consumer while retained bytes grow; a connector's restart
+ *     takes less
+ * @param inactiveCritical the critical level of that inactivity
+ * @param waitingCritical the critical age of events that no relay reads, and of an outbox's oldest
+ *     event
  * @param confirmFlat time without a confirmation; Connect commits offsets every 60 s by default, so
  *     less than three minutes is noise
  * @param transactionWarning age of an open transaction that pins WAL
- * @param giantInfo a transaction being decoded from disk
- * @param giantWarning the same
+ * @param giantInfo how long decoding may spill one transaction to disk before that is reported
+ * @param giantWarning how long it may spill before that is a warning
  * @param trendWindow how long a value must grow to count as a trend
  * @param shortestTrend the minimum trend window; near exhaustion, the window shrinks to half of the
  *     remaining time
  * @param gapFor how long a slot must be ahead of Connect: one flush of offsets
- * @param exhaustionCritical time to exhaustion
- * @param exhaustionWarning time to exhaustion
+ * @param exhaustionCritical the time to exhaustion below which a slot is critical
+ * @param exhaustionWarning the time to exhaustion below which a slot gets a warning
  * @param retainedWarningBytes retained bytes where no limit is known; the lower end of what
  *     operators use
  * @param horizonWarning age of the catalog horizon in transactions
- * @param horizonCritical the same; {@code autovacuum_freeze_max_age} by default
+ * @param horizonCritical the critical age of that horizon; {@code autovacuum_freeze_max_age} by
+ *     default
  * @param checkpointStalled age of the last checkpoint in {@code checkpoint_timeout}s
  * @param roleChangeGrace how long after a failover or a restore an expected slot may be missing
  * @param unusedWarning how long the slot may be inactive while Kafka Connect reports its task as
  *     running; a killed worker is replaced sooner
- * @param waitingWarning age of the oldest event of an outbox, warning
+ * @param waitingWarning the age of an outbox's oldest event that causes a warning
  */
 public record Thresholds(
     Duration silentWarning,
@@ -58,7 +61,10 @@ public record Thresholds(
     Duration unusedWarning,
     Duration waitingWarning) {
 
-  /** Warns about waiting events after a minute, or sooner if the other thresholds are lower. */
+  /**
+   * Creates thresholds that warn about waiting events after a minute, or sooner if
+   * {@code confirmFlat} or {@code waitingCritical} is lower.
+   */
   public Thresholds(
       Duration silentWarning,
       Duration silentCritical,

@@ -9,7 +9,10 @@ import java.util.logging.Logger;
  */
 public final class DriverLog {
 
-  /** A strong reference, because the log manager discards unreferenced loggers and their levels. */
+  /**
+   * The driver's logger. It is held strongly, because the log manager discards unreferenced loggers
+   * and their levels.
+   */
   private static final Logger DRIVER = Logger.getLogger("org.postgresql");
 
   private DriverLog() {}

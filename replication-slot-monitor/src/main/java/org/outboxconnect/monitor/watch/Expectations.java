@@ -5,11 +5,11 @@ import java.util.Set;
 /**
  * The slots that a server should have.
  *
- * @param slots names; one that is missing on a primary is an alarm
+ * @param slots their names; one that is missing on a primary raises an alert
  */
 public record Expectations(Set<String> slots) {
 
-  /** Copies. */
+  /** Copies the set of names. */
   public Expectations {
     slots = Set.copyOf(slots);
   }

@@ -4,11 +4,11 @@ package org.outboxconnect.monitor.watch;
 public enum OutboxMode {
   /** Rows are inserted and deleted in one transaction, so the table is always empty. */
   TRANSIENT,
-  /** Rows stay, a slot relays them. */
+  /** Rows stay in the table, and a slot relays them. */
   RETAINED,
   /** Events are WAL messages; there are no rows. */
   WAL_MESSAGE,
-  /** Rows stay, a polling relay marks them; there is no slot. */
+  /** Rows stay in the table, and a polling relay marks them as published. There is no slot. */
   POLLING,
   /** A slot relays the events, in any write mode. Discovered outboxes have this mode. */
   CDC,

@@ -20,7 +20,7 @@ public record OutboxWatch(
     @Nullable String slot,
     @Nullable String publication) {
 
-  /** Refuses an outbox of a slot without the slot's name, and a polled one with a slot. */
+  /** Requires a slot's name unless the outbox is polled, and rejects one if it is. */
   public OutboxWatch {
     requireNonNull(schema, "schema");
     requireNonNull(table, "table");

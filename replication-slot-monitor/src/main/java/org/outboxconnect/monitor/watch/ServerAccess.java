@@ -22,15 +22,18 @@ import org.outboxconnect.storeadmin.StoreUrl;
 public record ServerAccess(String url, String user, Supplier<String> password) {
 
   /**
-   * In a URL, these would override ours, even without a value. A service names a file with more
-   * settings.
+   * Matches the URL parameters that the monitor rejects. They would override its own settings, even
+   * without a value, and {@code service} names a file with more settings.
    */
   private static final Pattern RESERVED =
       Pattern.compile(
           "[?&](user|password|options|ApplicationName|connectTimeout|loginTimeout|socketTimeout"
               + "|tcpKeepAlive|replication|service)(=|&|$)");
 
-  /** Refuses text that is no database's URL, or that sets what the monitor must set itself. */
+  /**
+   * Rejects text that is not a database URL, or that sets a parameter that the monitor must set
+   * itself.
+   */
   public ServerAccess {
     requireNonNull(user, "user");
     requireNonNull(password, "password");
@@ -47,7 +50,7 @@ public record ServerAccess(String url, String user, Supplier<String> password) {
     }
   }
 
-  /** Whether it is another database than PostgreSQL. */
+  /** Whether the server is a database other than PostgreSQL. */
   public boolean isStore() {
     return StoreUrl.isStoreUrl(url);
   }

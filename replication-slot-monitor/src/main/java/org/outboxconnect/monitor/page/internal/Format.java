@@ -47,7 +47,10 @@ final class Format {
     return bytes == null ? "unknown" : Human.bytes(bytes);
   }
 
-  /** A constant in words. "Consumer" in a verdict value means the connector. */
+  /**
+   * Formats an enum constant as words. It replaces "consumer" with "connector", which is what that
+   * word means in a verdict.
+   */
   static String words(Enum<?> constant) {
     return Words.label(constant).replace('_', ' ').replace("consumer", "connector");
   }
@@ -63,9 +66,12 @@ final class Format {
         };
   }
 
-  /** A number in the unit that its name ends with, such as {@code confirmed lag 1.2 GiB}. */
+  /**
+   * Formats a piece of evidence in the unit that its name ends with, such as {@code confirmed lag
+   * 1.2 GiB}.
+   */
   static String evidence(Evidence evidence) {
-    // The JSON name made_anew_seconds is released.
+    // The JSON name made_anew_seconds has been released, so only the page uses a clearer name.
     String name = evidence.name().replace("made_anew", "since_recreated").replace('_', ' ');
     if (name.endsWith(" bytes")) {
       return name.replaceFirst("bytes$", Human.bytes(evidence.value()));

@@ -20,7 +20,10 @@ public final class Html {
 
   private static final String RESOURCES = "/org/outboxconnect/monitor/page/";
 
-  /** Browsers normalize line ends before they hash a style sheet. */
+  /**
+   * The style sheet, with Unix line ends. Browsers normalize line ends before they hash a style
+   * sheet.
+   */
   static final String STYLE = read("status.css").replace("\r\n", "\n");
 
   /** The style sheet's hash, in the format of a content security policy. */

@@ -15,7 +15,10 @@ public record ManualPage(String file) {
   private static final String FOLDER = "manual/";
   private static final String DOCS = "docs/";
 
-  /** Allows no dot before the extension, so a path cannot leave the folder. */
+  /**
+   * Matches the path of a page. It allows no dot before the extension, so a path cannot leave the
+   * folder.
+   */
   private static final Pattern PATH = Pattern.compile("[\\w-]+(/[\\w-]+){0,8}\\.md");
 
   /** The page for a path below {@code /docs/}, or null if there is none. */

@@ -39,7 +39,10 @@ final class Markdown extends AbstractVisitor {
     return RENDERER.render(document);
   }
 
-  /** A link to a file that is not bundled becomes text, followed by the file's path. */
+  /**
+   * Points a relative link to the page that the monitor serves. A link to a file that is not
+   * bundled becomes text, followed by the file's path.
+   */
   @Override
   public void visit(Link link) {
     Matcher relative = RELATIVE_LINK.matcher(link.getDestination());
@@ -55,7 +58,10 @@ final class Markdown extends AbstractVisitor {
     replaceWithText(link, file);
   }
 
-  /** Images are not bundled, and the content security policy would block them. */
+  /**
+   * Replaces an image with its text and path. Images are not bundled, and the content security
+   * policy would block them.
+   */
   @Override
   public void visit(Image image) {
     replaceWithText(image, page.resolve(image.getDestination()));

@@ -20,7 +20,7 @@ public final class Overview {
 
   final MonitorStatus status;
 
-  /** These lists have the most urgent first. */
+  /** The findings, most urgent first. The three lists below are in the same order. */
   final List<Finding> findings;
 
   final List<Incident> incidents;
@@ -70,7 +70,7 @@ public final class Overview {
     };
   }
 
-  /** What the monitor cannot assess, or an empty string. */
+  /** Lists the subjects that the monitor cannot assess; an empty string if there are none. */
   String unknown() {
     return Stream.of(
             findings.stream().filter(each -> each.kind().isUnknown()).map(Finding::subject),

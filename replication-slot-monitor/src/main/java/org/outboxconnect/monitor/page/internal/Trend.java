@@ -22,12 +22,15 @@ record Trend(List<Point> points, @Nullable Double limit) {
 
   private static final int MAX_POINTS = 96;
 
-  /** One WAL segment, so that a few bytes do not fill the chart. */
+  /**
+   * The smallest scale of the chart. It is one WAL segment, so that a few bytes do not fill the
+   * chart.
+   */
   private static final double MIN_SCALE = 16L << 20;
 
   record Point(Duration age, double bytes) {}
 
-  /** Null if there is too little history. */
+  /** Builds the chart of a slot, or returns null if there is too little history. */
   static @Nullable Trend of(SlotStatus slot) {
     List<SlotPoint> known = slot.trend().stream().filter(one -> one.retained() != null).toList();
     int last = known.size() - 1;
