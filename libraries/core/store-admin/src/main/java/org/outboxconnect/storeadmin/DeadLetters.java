@@ -4,30 +4,39 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Selected dead letters. Those that arrive after the selection are never part of it. */
+/** A selection of dead letters. Those that arrive after it was made are never part of it. */
 public interface DeadLetters {
 
-  /** The oldest first. */
+  /** Lists up to {@code limit} of the selected dead letters, oldest first. */
   List<DeadLetter> list(long limit);
 
-  /** Their number for each consumer that has any. */
+  /** Counts the selected dead letters of each consumer that has any. */
   List<Count> counts();
 
-  /** Asks the consumers to redrive them, and the records that wait for them. */
+  /**
+   * Asks the consumers to redrive the selected dead letters, and the records that wait behind them.
+   */
   void requestRetry();
 
   /**
-   * What is left after this object's {@link #requestRetry}: the selected dead letters, and the
-   * records of their keys that wait, whenever those arrived. The default counts only the former.
+   * Counts what is left after this object's {@link #requestRetry}: the selected dead letters, and
+   * the waiting records with the same keys, whenever those arrived. The default counts only the
+   * selected dead letters.
    */
   default List<Count> remaining() {
     return counts();
   }
 
-  /** Deletes them, and asks the consumers to redrive the records that waited for them. */
+  /**
+   * Deletes the selected dead letters, and asks the consumers to redrive the records that waited
+   * behind them.
+   */
   void discard();
 
-  /** The number of requests that these consumers have not finished, selected or not. */
+  /**
+   * Counts the retry requests that these consumers have not finished, including those outside this
+   * selection.
+   */
   long pending(List<String> consumers);
 
   /**
@@ -46,6 +55,6 @@ public interface DeadLetters {
       Instant parkedAt,
       @Nullable String error) {}
 
-  /** The dead letters of one consumer. */
+  /** The number of dead letters of one consumer. */
   record Count(String consumer, long records) {}
 }

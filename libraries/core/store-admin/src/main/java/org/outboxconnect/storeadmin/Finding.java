@@ -6,12 +6,13 @@ package org.outboxconnect.storeadmin;
  * @param isError whether writers, relays and consumers refuse to work
  * @param rule a stable name in lower case
  * @param subject the table or setting
- * @param problem a sentence without its full stop, as are the next two
+ * @param problem what is wrong; like {@code impact} and {@code fix}, a sentence without its full
+ *     stop
  */
 public record Finding(
     boolean isError, String rule, String subject, String problem, String impact, String fix) {
 
-  /** The same as an error message. */
+  /** Formats the finding as an error message with a hint. */
   public String message() {
     return "%s. %s. [Hint: %s]".formatted(problem, impact, fix);
   }

@@ -8,24 +8,24 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** The inbox of a database. */
+/** Administers the inbox of a database. */
 public interface InboxAdmin extends Installable {
 
-  /** One entry for each consumer that has dead letters. */
+  /** Returns the backlog of each consumer that has dead letters. */
   List<Backlog> backlogs();
 
-  /** Selects dead letters by consumer and IDs, where null is all. */
+  /** Selects dead letters by consumer and IDs. A null argument matches all. */
   DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids);
 
   /** The topics of each consumer that has recorded its progress. */
   Map<String, List<String>> topics();
 
-  /** Whether it is known to have no rows. */
+  /** Whether the inbox is known to have no rows. */
   default boolean isEmpty() {
     return false;
   }
 
-  /** For {@code InboxPruner}; empty if the store expires its inbox itself. */
+  /** The data source for {@code InboxPruner}; empty if the store expires its inbox itself. */
   Optional<DataSource> dataSource();
 
   /**
@@ -37,7 +37,7 @@ public interface InboxAdmin extends Installable {
   record Backlog(
       String consumer, long deadLetters, Instant oldest, Duration age, boolean isEstimated) {
 
-    /** An exact count. */
+    /** Creates a backlog with an exact count. */
     public Backlog(String consumer, long deadLetters, Instant oldest, Duration age) {
       this(consumer, deadLetters, oldest, age, false);
     }

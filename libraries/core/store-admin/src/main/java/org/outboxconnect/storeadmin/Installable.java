@@ -8,19 +8,24 @@ public interface Installable {
   /** Whether any version is installed completely. */
   boolean isInstalled();
 
-  /** What creates or upgrades it; empty if it is current. It resumes an interrupted change. */
+  /**
+   * Returns the change that creates or upgrades this outbox or inbox; empty if it is current. The
+   * change also resumes one that was interrupted.
+   */
   Optional<Change> installation();
 
   /**
-   * The installation for the store's own client. By default it has only the steps that are missing.
+   * Returns the installation as a script for the store's own client. By default it has only the
+   * steps that are missing.
    */
   default String script() {
     return installation().map(Change::script).orElse("");
   }
 
   /**
-   * What removes it with all its data; empty if nothing of it exists. PostgreSQL refuses, because
-   * only {@code outboxctl uninstall} also removes slots and roles.
+   * Returns the change that removes this outbox or inbox with all its data; empty if nothing of it
+   * exists. The PostgreSQL implementation refuses, because only {@code outboxctl uninstall} also
+   * removes slots and roles.
    */
   Optional<Change> removal();
 
@@ -30,8 +35,8 @@ public interface Installable {
   /**
    * A change that has not been made yet.
    *
-   * @param description an imperative without a full stop
-   * @param script the same for the store's own client
+   * @param description what it does, as an imperative without a full stop
+   * @param script the change as a script for the store's own client
    */
   record Change(String description, String script, Runnable action) {}
 }

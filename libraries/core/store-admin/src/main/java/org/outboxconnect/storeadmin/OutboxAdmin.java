@@ -8,29 +8,32 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One outbox. */
+/** Administers one outbox. */
 public interface OutboxAdmin extends Installable {
 
-  /** As the user wrote it, or on PostgreSQL with its schema. */
+  /** The outbox's name as the user wrote it, or on PostgreSQL with its schema. */
   String name();
 
-  /** The current state. It takes little time, however many events are stored. */
+  /** Reads the outbox's current state. This is fast, however many events are stored. */
   Status status();
 
-  /** Its parked events. */
+  /** Gives access to the outbox's parked events. */
   ParkedEvents parked();
 
-  /** Deletes the events that were published longer ago than this, and returns their number. */
+  /**
+   * Deletes the events that were published longer ago than the retention, and returns their number.
+   */
   long cleanUp(Duration retention);
 
   /**
-   * Marks the events that a slot has delivered, and returns their number. Polling marks its own.
+   * Marks the events that a slot has delivered as published, and returns their number. A polling
+   * relay marks its events itself.
    */
   default long markPublished() {
     return 0;
   }
 
-  /** Whether its relay leaves the marking to {@link #markPublished}. */
+  /** Whether the outbox's relay leaves it to {@link #markPublished} to mark delivered events. */
   default boolean needsMarking() {
     return false;
   }
@@ -41,25 +44,28 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Its replays. By default only the events record a replay, so repeating one also sends newer
-   * events.
+   * Gives access to the outbox's replays. By default no history is stored, and only the events
+   * themselves record a replay, so repeating a replay also sends newer events.
    */
   default Replays replays() {
     return new RecordedReplays(this, Optional::empty, history -> {});
   }
 
-  /** Whether a replay is unfinished. It needs no more privileges than the status. */
+  /**
+   * Whether the outbox has an unfinished replay. This needs no more privileges than reading the
+   * status.
+   */
   default boolean isReplaying() {
     return replays().running().isPresent();
   }
 
   /**
    * Prepares to send published events again, except those that this replay has already sent. The
-   * default of {@link #replays} builds on it. PostgreSQL refuses it, because it assigns the IDs
-   * itself.
+   * default of {@link #replays} builds on this method. The PostgreSQL implementation refuses it,
+   * because PostgreSQL assigns the replay IDs itself.
    *
-   * @param id the header {@code outboxReplayId}
-   * @param consumer the header {@code outboxReplayFor}
+   * @param id the value of the header {@code outboxReplayId}
+   * @param consumer the value of the header {@code outboxReplayFor}
    */
   Replay replay(Selection selection, UUID id, @Nullable String consumer);
 
@@ -68,10 +74,12 @@ public interface OutboxAdmin extends Installable {
    *
    * @param waiting unpublished events, counted up to 100,000; under CDC, or without the privilege
    *     to count them, only the fallback rows and the held events
-   * @param oldestAge of the oldest unpublished event that is no replay; zero if there is none
-   * @param delay the same without parked events, but with the events that wait for them
-   * @param oldestParked null if none is parked, or without the privilege to read it
-   * @param lastErrorAge null if there has been no publish error
+   * @param oldestAge the age of the oldest unpublished event that is not a replay; zero if there is
+   *     none
+   * @param delay that age without parked events, but with the events that wait for them
+   * @param oldestParked the oldest parked event; null if none is parked, or without the privilege
+   *     to read it
+   * @param lastErrorAge the age of the last publish error; null if there has been none
    * @param instances the running relays, each with the number of its buckets
    */
   record Status(
@@ -86,7 +94,7 @@ public interface OutboxAdmin extends Installable {
       List<Instance> instances,
       Relay relay) {
 
-    /** For an outbox that can only be polled. */
+    /** Creates the status of an outbox that can only be polled. */
     public Status(
         long waiting,
         Duration oldestAge,
@@ -115,10 +123,12 @@ public interface OutboxAdmin extends Installable {
    * How an outbox is relayed.
    *
    * @param kind {@code polling}, {@code cdc}, {@code switching} or {@code unknown}
-   * @param isSetUp false as long as neither a relay nor a publication has ever included it
-   * @param reportsProgress if false, the delay is unknown, and the age is that of the fallback rows
-   * @param problemCode of the first finding, if that is {@code outbox-problem}
-   * @param findings those that only this kind of store can have
+   * @param isSetUp false as long as neither a relay nor a publication has ever included the outbox
+   * @param reportsProgress whether the relay reports its progress; if not, the delay is unknown,
+   *     and the oldest age is that of the fallback rows
+   * @param problemCode the code of the first finding, if that finding's rule is
+   *     {@code outbox-problem}
+   * @param findings the findings that only this kind of store can have
    */
   record Relay(
       String kind,
@@ -138,9 +148,9 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Events that match all parts that are not null.
+   * Selects the events that match every component that is not null.
    *
-   * @param until exclusive
+   * @param until the end of the time range, exclusive
    */
   record Selection(
       @Nullable List<String> ids,
@@ -153,13 +163,19 @@ public interface OutboxAdmin extends Installable {
   /** A replay of the events that were stored when it was prepared. */
   interface Replay {
 
-    /** The number of events that it has yet to send, by aggregate type. */
+    /** The number of events that the replay has yet to send, by aggregate type. */
     Map<String, Long> remaining();
 
-    /** The number of matching events that it omits: a discarded event is sent only by its ID. */
+    /**
+     * The number of matching events that the replay omits because they were discarded. A discarded
+     * event is replayed only if it is selected by its ID.
+     */
     long discarded();
 
-    /** The number of stored events that it had handed to the relay when it was prepared. */
+    /**
+     * The number of stored events that this replay had already handed to the relay when it was
+     * prepared.
+     */
     default long sent() {
       return 0;
     }

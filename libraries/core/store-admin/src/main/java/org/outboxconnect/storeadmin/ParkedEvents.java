@@ -14,26 +14,32 @@ public interface ParkedEvents {
       List.of("aggregate_type", "aggregate_id", "event_type", "payload", "headers");
 
   /**
-   * The oldest first.
+   * Lists up to {@code limit} parked events, oldest first.
    *
-   * @param ids null for all
+   * @param ids the events to list; null for all
    */
   List<Parked> list(@Nullable List<String> ids, long limit);
 
-  /** By the ID of a parked event. It omits what the login may not read. */
+  /**
+   * Returns the destinations of these parked events, by event ID. It omits what the login role may
+   * not read.
+   */
   default Map<String, Destination> destinations(List<String> ids) {
     return Map.of();
   }
 
-  /** A stored event. */
+  /** Describes a stored event without its content; empty if there is none with this ID. */
   Optional<Event> describe(String id);
 
-  /** Where a document store keeps it. Empty where the ID is enough to find it. */
+  /**
+   * Returns where a document store keeps an event. It is empty for stores in which the ID is enough
+   * to find the event.
+   */
   default Optional<Stored> stored(String id) {
     return Optional.empty();
   }
 
-  /** Its headers and payload. */
+  /** Returns the headers and payload of a stored event. */
   Optional<Content> content(String id);
 
   /**
@@ -48,13 +54,19 @@ public interface ParkedEvents {
         "edit the item with the store's own client (parked show prints its key), then retry it without corrections");
   }
 
-  /** Lets the relay try these events again. */
+  /** Lets the relay retry these events. */
   void release(List<String> ids);
 
-  /** Gives these events up, if they are still parked. A stored one is marked as published. */
+  /**
+   * Discards these events, if they are still parked. An event that is stored is marked as
+   * published.
+   */
   void discard(List<String> ids);
 
-  /** These events together with those that wait. Empty if the installed schema cannot list them. */
+  /**
+   * Gives access to the parked events together with those that are waiting. It is empty if the
+   * installed schema cannot list them.
+   */
   default Optional<PendingEvents> pending() {
     return Optional.empty();
   }
@@ -64,9 +76,9 @@ public interface ParkedEvents {
       String id, String outbox, String reason, int attempts, Instant firstAt, Instant lastAt) {}
 
   /**
-   * What decides where an event goes.
+   * The values that decide which topic an event goes to.
    *
-   * @param topic null unless the relay has recorded it
+   * @param topic the topic; null unless the relay has recorded it
    */
   record Destination(@Nullable String aggregateType, @Nullable String topic) {}
 
@@ -82,11 +94,11 @@ public interface ParkedEvents {
   /**
    * An item of a document store.
    *
-   * @param sequence 0 if it is invalid
-   * @param invalidField null if all fields are valid
+   * @param sequence its sequence number; 0 if that is invalid
+   * @param invalidField the name of an invalid field; null if all fields are valid
    */
   record Stored(String key, long sequence, @Nullable String invalidField) {}
 
-  /** The stored texts. */
+  /** An event's headers and payload, as they are stored. */
   record Content(@Nullable String headers, @Nullable String payload) {}
 }

@@ -11,17 +11,18 @@ import org.jspecify.annotations.Nullable;
  */
 public interface PendingEvents {
 
-  /** Passes each event after the earlier ones of its aggregate. */
+  /** Passes each event to the action, after the earlier events of its aggregate. */
   void forEach(boolean withContent, Consumer<Pending> action);
 
   /**
-   * Gives the selected events up, and returns their number. One that is in flight can still arrive.
+   * Discards the selected events, and returns their number. An event that is in flight can still
+   * arrive.
    */
   long discard(boolean withContent, Predicate<Pending> selected);
 
   /**
-   * Corrects and releases the selected events, and returns their number. Both arguments get the
-   * content.
+   * Corrects and releases the selected events, and returns their number. Both functions receive the
+   * events with their content.
    *
    * @param correction returns the new texts for some of {@link ParkedEvents#COLUMNS}
    * @throws StoreAdminException if the store cannot make this correction and keep the order
@@ -30,25 +31,25 @@ public interface PendingEvents {
 
   /** What an event waits for. */
   enum State {
-    /** An operator. */
+    /** The event waits for an operator. */
     PARKED,
-    /** An operator, and all events of its topic wait for it. */
+    /** The event waits for an operator, and all events of its topic wait for it. */
     HOLDS_TOPIC,
-    /** A missing or denied topic. */
+    /** The event waits for a topic that is missing, or to which access is denied. */
     AWAITS_TOPIC,
-    /** Another event, or the relay. */
+    /** The event waits for another event, or for the relay. */
     QUEUED,
-    /** The CDC relay, before which it cannot be changed. */
+    /** The event was spilled and waits for the CDC relay. It cannot be changed until then. */
     SPILLED
   }
 
   /**
-   * One event.
+   * An event that has yet to be delivered.
    *
    * @param reason why it is parked, or awaits its topic
-   * @param aggregate is equal for events that leave in order
-   * @param topic null unless the relay has recorded it
-   * @param content may have null texts unless it was requested
+   * @param aggregate a key that is equal for events that are published in order
+   * @param topic its topic; null unless the relay has recorded it
+   * @param content its headers and payload, which may be null unless they were requested
    */
   record Pending(
       String id,
@@ -59,7 +60,7 @@ public interface PendingEvents {
       @Nullable String topic,
       ParkedEvents.Content content) {
 
-    /** An event of a polled store, which is parked if it has a reason. */
+    /** Creates an event of a polled store. The event is parked if it has a reason. */
     public static Pending polled(
         String id,
         @Nullable String reason,

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Line;
 
 /**
- * Replays through {@link OutboxAdmin#replay}, with their history in one text that the store keeps.
- * It has a line for each of the last 500 commands, newest first.
+ * Runs replays through {@link OutboxAdmin#replay}, and records their history in one string that the
+ * store keeps. The history has a line for each of the last 500 commands, newest first.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -28,8 +28,8 @@ public final class RecordedReplays implements Replays {
       new OutboxAdmin.Selection(null, null, null, null, null, null);
 
   /**
-   * Only a running replay keeps its label and selection, which can be long. Earlier releases ignore
-   * and omit the rate.
+   * One line of the history. Only a running replay keeps its label and selection, which can be
+   * long. Earlier releases ignore and omit the rate.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
@@ -74,7 +74,10 @@ public final class RecordedReplays implements Replays {
   private OutboxAdmin.@Nullable Replay sending;
   private long nextSaveNanos = System.nanoTime();
 
-  /** Reads and writes the history with these two. */
+  /**
+   * Creates the replays of an outbox, whose history is loaded with {@code read} and saved with
+   * {@code write}.
+   */
   public RecordedReplays(
       OutboxAdmin outbox, Supplier<Optional<String>> read, Consumer<String> write) {
     this.outbox = outbox;
@@ -94,7 +97,10 @@ public final class RecordedReplays implements Replays {
   }
 
   /**
-   * The first run of a command has the ID that earlier releases derived, and so continues theirs.
+   * {@inheritDoc}
+   *
+   * <p>The first run of a command gets the ID that earlier releases derived from the command, so it
+   * continues a replay that one of those releases started.
    */
   @Override
   public Prepared prepare(
@@ -135,7 +141,12 @@ public final class RecordedReplays implements Replays {
     entry(run).ifPresent(old -> save(new Entry(old.command, old.run, old.events, rate)));
   }
 
-  /** The count is saved only once a second, and another process may send some of the events. */
+  /**
+   * {@inheritDoc}
+   *
+   * <p>The count of sent events is saved only once a second, and another process may send some of
+   * the events.
+   */
   @Override
   public Run advance(Run run, int limit) {
     long sent = run.sent();
@@ -159,7 +170,10 @@ public final class RecordedReplays implements Replays {
         with(run, state, isCounted ? run.sent() : Math.max(run.sent(), resume(run).sent())));
   }
 
-  /** Events that were written after the start are not part of it. */
+  /**
+   * Prepares a recorded replay again, so that it can continue. Events that were written after its
+   * start are not part of it.
+   */
   private OutboxAdmin.Replay resume(Run run) {
     Entry entry = entry(run).orElseThrow();
     OutboxAdmin.Selection all = entry.events;
@@ -177,7 +191,10 @@ public final class RecordedReplays implements Replays {
     return end(run, "cancelled");
   }
 
-  /** Another process may have cancelled it. */
+  /**
+   * Saves a replay's progress, and returns the saved state. If another process has ended the
+   * replay, for example by cancelling it, that state is kept.
+   */
   private Run update(Run run) {
     Entry stored = entry(run).orElse(null);
     if (stored == null) {

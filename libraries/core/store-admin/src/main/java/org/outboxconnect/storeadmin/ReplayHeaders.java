@@ -4,15 +4,20 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What a store keeps beside a replayed or discarded event. */
+/** Builds and merges the value that a store keeps beside a replayed or discarded event. */
 public final class ReplayHeaders {
 
-  /** Stands in place of the headers if an operator has discarded the event. */
+  /**
+   * The value that is stored instead of the replay headers if an operator has discarded the event.
+   */
   public static final String DISCARDED = "discarded";
 
   private ReplayHeaders() {}
 
-  /** An event has room for one replay's headers, so it must be sent before the next replay. */
+  /**
+   * Refuses a replay if any of its events still wait for the relay after an earlier one. An event
+   * can store the headers of only one replay, so it must be sent before the next.
+   */
   public static void requireNoneWaiting(long events) {
     if (events > 0) {
       throw new StoreAdminException(
@@ -39,8 +44,8 @@ public final class ReplayHeaders {
   }
 
   /**
-   * Adds them to an event's own. Text that is no object stays as it is, and the engine parks its
-   * event.
+   * Adds a replay's headers to an event's own. Headers that are not a JSON object are returned
+   * unchanged, and the engine parks their event.
    */
   public static String merge(String headers, @Nullable String replay) {
     String own = replay == null ? "" : headers.strip();

@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
 /** The replays of one outbox, of which at most one is unfinished. */
 public interface Replays {
 
-  /** The unfinished one. */
+  /** Returns the unfinished replay, if there is one. */
   Optional<Run> running();
 
-  /** The latest one with this label and consumer. */
+  /** Returns the latest replay with this label and consumer. */
   Optional<Run> latest(String label, @Nullable String consumer);
 
   /**
-   * Selects the published events that exist now. It changes nothing.
+   * Prepares a replay of the selected published events that exist now. It changes nothing.
    *
    * @param label identifies the selection when the same command is repeated
    * @param again whether to send the events even if this command has sent them
@@ -29,31 +29,33 @@ public interface Replays {
     return Optional.empty();
   }
 
-  /** Records its {@link #rate}, unless the installed version has no place for it. */
+  /** Records a replay's {@link #rate}, unless the installed version cannot store it. */
   default void recordRate(Run run, int rate) {}
 
   /** Hands the next events to the relay, and returns the new state. */
   Run advance(Run run, int limit);
 
-  /** Ends it without sending the remaining events, and returns its last state. */
+  /** Ends a replay without sending the remaining events, and returns its last state. */
   Run cancel(Run run);
 
   /**
    * A replay that has not started.
    *
-   * @param events their number by aggregate type
-   * @param discarded how many matching events it omits: a discarded event is sent only by its ID
-   * @param sent how many the same command has sent in a run that is not recorded
+   * @param events the number of its events, by aggregate type
+   * @param discarded how many matching events it omits, because a discarded event is replayed only
+   *     if it is selected by its ID
+   * @param sent how many events the same command has already sent in a run that is not recorded
    */
   record Prepared(Map<String, Long> events, long discarded, long sent, Supplier<Run> start) {}
 
   /**
    * A replay that has started.
    *
-   * @param id the header {@code outboxReplayId}
+   * @param id the value of the header {@code outboxReplayId}
    * @param state {@code running}, {@code completed} or {@code cancelled}
    * @param selection its label
-   * @param sent less than the events if some were deleted before their turn
+   * @param sent how many events it has sent; this ends below {@code events} if some were deleted
+   *     before their turn
    */
   record Run(
       String id,

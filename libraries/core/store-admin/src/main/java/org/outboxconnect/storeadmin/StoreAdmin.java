@@ -9,14 +9,15 @@ import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 
 /**
- * The outboxes and the inbox of one database. One thread uses it and its parts, whose methods throw
- * {@link StoreAdminException}. It reconnects after a failure.
+ * Administers the outboxes and the inbox of one database. It and the objects that it returns are
+ * for use by one thread, and their methods throw {@link StoreAdminException}. It reconnects after a
+ * failure.
  */
 public interface StoreAdmin extends AutoCloseable {
 
   /**
-   * Finds the store by the URL's scheme, and does not connect yet. PostgreSQL's is in {@code
-   * outbox-schema}.
+   * Finds the store by the URL's scheme, and does not connect yet. The implementation for
+   * PostgreSQL is in {@code outbox-schema}.
    */
   static StoreAdmin of(StoreUrl url, Duration timeout) {
     try {
@@ -50,10 +51,12 @@ public interface StoreAdmin extends AutoCloseable {
   /** The inbox, which need not be installed. */
   InboxAdmin inbox();
 
-  /** What endangers the delivery through the installed outboxes and inbox. It changes nothing. */
+  /** Finds what endangers delivery through the installed outboxes and inbox. It changes nothing. */
   List<Finding> check();
 
-  /** The findings that take a scan of all stored events. Only {@code doctor} asks for them. */
+  /**
+   * Returns the findings that need a scan of all stored events. Only {@code doctor} asks for them.
+   */
   default List<Finding> inspect() {
     return List.of();
   }

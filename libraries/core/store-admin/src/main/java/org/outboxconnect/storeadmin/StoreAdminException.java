@@ -8,36 +8,36 @@ public final class StoreAdminException extends RuntimeException {
 
   /** What has failed. */
   public enum Kind {
-    /** The URL, a name or a missing driver. */
+    /** The URL or a name is invalid, or a driver is missing. */
     INPUT,
-    /** The connection. */
+    /** The connection has failed. */
     UNREACHABLE,
-    /** The user, the password or the database's name. */
+    /** The user, the password or the database's name is wrong. */
     LOGIN,
-    /** The operation. */
+    /** The operation has failed or was refused. */
     REFUSED,
-    /** Replication: the server answers, but too few replicas confirm its writes. */
+    /** The server answers, but too few replicas confirm its writes. */
     NOT_REPLICATING
   }
 
   private final Kind kind;
   private final Hinted hinted;
 
-  /** Creates it with a complete message. */
+  /** Creates an exception with a complete message. */
   public StoreAdminException(Kind kind, String message) {
     super(message);
     this.kind = kind;
     this.hinted = new Hinted(message, "");
   }
 
-  /** Creates it with a problem and what to do about it. */
+  /** Creates an exception with a problem and what to do about it. */
   public StoreAdminException(Kind kind, String problem, String hint) {
     super(new Hinted(problem, hint).message());
     this.kind = kind;
     this.hinted = new Hinted(problem, hint);
   }
 
-  /** Creates it for an invalid URL or name. */
+  /** Creates an exception for an invalid URL or name. */
   public StoreAdminException(IllegalArgumentException invalid) {
     this(Kind.INPUT, Hinted.of(invalid).problem(), Hinted.of(invalid).hint());
   }

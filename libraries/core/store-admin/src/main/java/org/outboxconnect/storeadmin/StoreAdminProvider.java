@@ -7,7 +7,8 @@ import java.util.Optional;
 public interface StoreAdminProvider {
 
   /**
-   * Does not connect yet. Empty if the scheme belongs to another store.
+   * Returns the administration of the store at this URL, without connecting yet. It is empty if the
+   * scheme belongs to another store.
    *
    * @param timeout how long to wait for one answer of the store
    */

@@ -16,7 +16,7 @@ import org.outboxconnect.internal.url.DatabaseUrl;
  * The address of a store, with the login separated from it. Only {@link #password} reveals the
  * password.
  *
- * @param url without user and password
+ * @param url the URL without user and password
  */
 public record StoreUrl(String url, @Nullable String user, @Nullable String password) {
 
@@ -35,10 +35,10 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
-   * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
+   * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and
+   * {@code password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
-   * @param user takes precedence over the URL's, as does the password
+   * @param user overrides the user in the URL, as {@code password} overrides its password
    * @throws IllegalArgumentException if a part of the password could be taken for the address
    */
   public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
@@ -94,7 +94,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     boolean isQuery = !name.group(1).equals(";");
     int next = url.indexOf(isQuery ? '&' : ';', name.end());
     String value = url.substring(name.end(), next < 0 ? url.length() : next);
-    // Of the drivers with such parameters, only these decode them.
+    // Of the drivers that accept such parameters, only MySQL's and PostgreSQL's decode them.
     boolean isEncoded = url.matches("(?s)jdbc:(mysql|postgresql):.*") || !url.startsWith("jdbc:");
     login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
     return withoutLoginParameters(
@@ -117,7 +117,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * The same, with {@code OUTBOX_STORE_USER} and {@code OUTBOX_STORE_PASSWORD} for what it lacks.
+   * Returns a copy that takes a missing user or password from {@code OUTBOX_STORE_USER} or
+   * {@code OUTBOX_STORE_PASSWORD}.
    */
   public StoreUrl completedFrom(Map<String, String> environment) {
     return new StoreUrl(
@@ -126,7 +127,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
         password == null ? environment.get("OUTBOX_STORE_PASSWORD") : password);
   }
 
-  /** Such as {@code mysql} or {@code jdbc:h2}. */
+  /** The URL's scheme, such as {@code mysql} or {@code jdbc:h2}. */
   public String scheme() {
     return SCHEME.matcher(url).replaceFirst("$1");
   }
