@@ -22,7 +22,10 @@ import org.outboxconnect.contract.internal.MixedReleases;
  */
 public final class LibFolder {
 
-  /** Names the class loader, so that the program knows that it runs there already. */
+  /**
+   * The name of the class loader that includes the folder's jars. It shows the program that it is
+   * already running with them.
+   */
   private static final String LOADER = "outbox-tool-with-lib";
 
   /** The exit code with which the launcher also reports a broken installation. */
@@ -30,7 +33,10 @@ public final class LibFolder {
 
   private LibFolder() {}
 
-  /** Runs the program again with the folder's jars; false if there are none, or it does already. */
+  /**
+   * Runs the program again with the folder's jars, and returns true. It returns false without doing
+   * so if there are no such jars, or if the program is already running with them.
+   */
   public static boolean runsAgain(Class<?> main, String[] arguments) {
     if (LOADER.equals(main.getClassLoader().getName())) {
       return false;
@@ -53,7 +59,8 @@ public final class LibFolder {
   }
 
   /**
-   * In a release, the tools' own jars are in a folder {@code lib}, and its other jars count too.
+   * Returns the tool's jar and the jars in {@code lib} beside it. In a release, the tool's jar is
+   * itself in a folder {@code lib}, so the jars there that are not tools are added too.
    */
   private static List<Path> classPath(Path jar) {
     List<Path> jars = new ArrayList<>(List.of(jar)); // first, so that its own libraries win
@@ -71,7 +78,7 @@ public final class LibFolder {
         jar.resolveSibling("../bin/" + jar.getFileName().toString().replaceFirst("\\.jar$", "")));
   }
 
-  /** In the order of their names. */
+  /** Lists the jars of a folder, sorted by name. */
   private static List<Path> jarsIn(Path folder) {
     if (!Files.isDirectory(folder)) {
       return List.of();

@@ -14,12 +14,12 @@ public enum StandbyCopy {
   STALE("it keeps a slot of its own that does not advance, as a former primary does");
 
   /**
-   * How long a healthy standby can look faulty. A copy follows within 40 seconds, and a slot that a
-   * connector reads on the standby within 85, with the default intervals.
+   * How long a healthy standby can look faulty. With the default intervals, a copy follows the
+   * primary's slot within 40 seconds, and a slot that a connector reads on the standby within 85.
    */
   public static final Duration PATIENCE = Duration.ofSeconds(90);
 
-  /** An imperative without a full stop. */
+  /** How to repair a missing or stale copy, as an imperative without a full stop. */
   public static final String FIX =
       "read pg_replication_slots on that standby. Drop there a slot of the same name that is invalidated or not synced, and unused physical slots; otherwise check sync_replication_slots, hot_standby_feedback and its log (docs/operations/failover.md#when-the-old-primary-returns)";
 
@@ -30,14 +30,15 @@ public enum StandbyCopy {
   }
 
   /**
-   * Judges one moment, from ages in transactions.
+   * Assesses a standby's copy at one moment. All numbers are ages in transactions.
    *
    * @param hasReplayed whether the standby is known to have replayed the WAL up to the oldest
-   *     restart_lsn of the failover slots. That takes pg_read_all_stats.
-   * @param xmin of the physical slot
-   * @param catalogXmin of the physical slot
-   * @param own the oldest catalog_xmin of the outbox's failover slots
-   * @param oldest the same for all failover slots, since the standby copies them all
+   *     restart_lsn of the failover slots. Knowing that needs pg_read_all_stats.
+   * @param xmin the age of the physical slot's xmin
+   * @param catalogXmin the age of the physical slot's catalog_xmin
+   * @param own the age of the oldest catalog_xmin of the outbox's failover slots
+   * @param oldest the age of the oldest catalog_xmin of all failover slots, since the standby
+   *     copies them all
    */
   public static StandbyCopy of(
       boolean hasReplayed, @Nullable Long xmin, @Nullable Long catalogXmin, long own, long oldest) {
@@ -53,12 +54,15 @@ public enum StandbyCopy {
         : UNKNOWN;
   }
 
-  /** Whether it is a fault once it has lasted for {@link #PATIENCE} with one catalog_xmin. */
+  /**
+   * Whether this state is a fault once it has lasted for {@link #PATIENCE} with an unchanged
+   * catalog_xmin.
+   */
   public boolean isSuspect() {
     return !sign.isEmpty();
   }
 
-  /** The fault, for the standby of a physical slot. */
+  /** Describes the fault, given the name of the standby's physical slot. */
   public String problem(String standby) {
     return "The standby of physical slot [%s] shows no sign of a usable failover slot: %s"
         .formatted(standby, sign);

@@ -9,8 +9,9 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
 
 /**
- * The standbys that can take a slot over. A slot may pass an event that was moved into a table only
- * when they have that row, or a promotion would lose the event from both places.
+ * Checks how far the standbys that can take a slot over have received the WAL. If an event was
+ * moved into a table, the slot may advance past it only when those standbys have the row. Otherwise
+ * a promotion would lose the event from both places.
  *
  * @param installation the quoted schema of the outbox migrations
  */
@@ -18,19 +19,25 @@ public record Standbys(Connection primary, String installation, String slot) {
 
   private static final long MAX_PAUSE_MILLIS = 50;
 
-  /** The value of {@code synchronous_commit} with which such a row commits like a writer's. */
+  /**
+   * Returns the value of {@code synchronous_commit} with which the row of a moved event commits
+   * like a writer's row.
+   */
   public static String commitLevel(Connection primary) throws SQLException {
     String names = Queries.one(primary, "SHOW synchronous_standby_names", row -> row.getString(1));
     // A reader of the slot that counts as a standby would wait for itself.
     return new SynchronousStandbys(names).matchesConnector() ? "local" : "on";
   }
 
-  /** All that has been committed is before this LSN. */
+  /** Returns the primary's flushed LSN. Everything that has been committed is before it. */
   public static long flushedLsn(Connection primary) throws SQLException {
     return Queries.one(primary, "SELECT pg_current_wal_flush_lsn() - '0/0'", row -> row.getLong(1));
   }
 
-  /** The physical slot of a standby that has not received the WAL up to an LSN. */
+  /**
+   * Returns the physical slot of a standby that has not received the WAL up to an LSN; empty if
+   * there is none.
+   */
   public Optional<String> behind(long lsn) throws SQLException {
     return Queries.one(
         primary,
@@ -40,7 +47,10 @@ public record Standbys(Connection primary, String installation, String slot) {
         PgOutput.lsnText(lsn));
   }
 
-  /** Waits until they have all that is committed now. Returns one that is still behind. */
+  /**
+   * Waits until the standbys have everything that is committed now. If the time runs out, it
+   * returns the physical slot of one that is still behind.
+   */
   public Optional<String> await(Duration patience) throws SQLException, InterruptedException {
     long lsn = flushedLsn(primary);
     long deadline = System.nanoTime() + patience.toNanos();

@@ -16,23 +16,29 @@ public record SynchronousStandbys(String setting) {
   public static final String IMPACT =
       "Commits wait for the connector, which can take seconds, and succeed although no replica has them";
 
-  /** An imperative without a full stop. */
+  /** How to keep a connector from being chosen, as an imperative without a full stop. */
   public static final String FIX =
       "list only the standbys in synchronous_standby_names, each by its application_name, as in ANY 1 (standby1, standby2), and reload (docs/operations/failover.md#synchronous-standbys)";
 
   /** The application_name of Debezium's replication connection, and of the direct reader's. */
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
-  /** A background worker, which pg_stat_replication may not list. */
+  /**
+   * The name of Neon's storage in the setting. It is a background worker, which pg_stat_replication
+   * may not list.
+   */
   private static final String NEON_STORAGE = "walproposer";
 
-  /** A list without a number asks for one standby. */
+  /**
+   * Matches the number of required standbys at the start of the setting. A list without a number
+   * requires one.
+   */
   private static final Pattern NUMBER =
       Pattern.compile("(?i)^\\s*(?:FIRST|ANY)?\\s*(\\d{1,9})\\s*\\(");
 
   private static final Pattern NAME = Pattern.compile("(?:\"[^\"]*\")+|\\*|[^\\s,()\"*]+");
 
-  /** Whether it matches a reader. */
+  /** Whether the setting matches the application_name of a CDC connector. */
   public boolean matchesConnector() {
     return READERS.stream().anyMatch(this::matches);
   }
@@ -47,7 +53,10 @@ public record SynchronousStandbys(String setting) {
     return connected.stream().filter(this::matches).count() < required;
   }
 
-  /** PostgreSQL ignores case, also in a quoted name. */
+  /**
+   * Whether the setting matches an application_name. PostgreSQL ignores case, even in a quoted
+   * name.
+   */
   private boolean matches(String applicationName) {
     return NAME.matcher(NUMBER.matcher(setting).replaceFirst(""))
         .results()
@@ -55,7 +64,7 @@ public record SynchronousStandbys(String setting) {
         .anyMatch(name -> name.equals("*") || name.equalsIgnoreCase(applicationName));
   }
 
-  /** The cause, given the slots whose connectors are synchronous standbys now. */
+  /** Describes the problem, given the slots whose connectors are synchronous standbys now. */
   public String problem(List<String> slots) {
     return slots.isEmpty()
         ? "synchronous_standby_names is '%s', which can make the connector a synchronous standby"

@@ -102,7 +102,10 @@ public final class DatabaseUrl {
     return new ArrayList<>();
   }
 
-  /** Returns the parameters that stay in the URL. The address is the URL's alone, as in pgjdbc. */
+  /**
+   * Reads a JDBC URL, and returns the parameters that stay in it. As in pgjdbc, the address comes
+   * only from the URL, never from the environment.
+   */
   private List<String> readJdbc(Matcher jdbc) {
     parameters.keySet().removeAll(Set.of("host", "hostaddr", "port", "dbname"));
     readHosts(group(jdbc, 2));
@@ -203,7 +206,9 @@ public final class DatabaseUrl {
     return jdbcUrl;
   }
 
-  /** Whether it names an authentication plugin or socket factory, which may read any parameter. */
+  /**
+   * Whether the URL names an authentication plugin or socket factory, which may read any parameter.
+   */
   public boolean hasDriverPlugin() {
     return jdbcUrl.matches(".*[?&](authenticationPluginClassName|socketFactory)=[^&].*");
   }

@@ -11,7 +11,9 @@ import java.util.TreeMap;
 /** libpq's connection parameters: their environment variables and their names in pgjdbc. */
 final class Parameters {
 
-  /** These say where to connect and as whom; {@link DatabaseUrl} reads them itself. */
+  /**
+   * The parameters that say where to connect and as whom. {@link DatabaseUrl} reads them itself.
+   */
   private static final List<String> LOGIN =
       List.of("host", "hostaddr", "port", "dbname", "user", "password", "passfile");
 
@@ -39,7 +41,10 @@ final class Parameters {
           "load_balance_hosts=random", "true",
           "load_balance_hosts=disable", "false");
 
-  /** Each tool sets its own name, timeouts and session options. */
+  /**
+   * Matches the parameters that are accepted but ignored, because each tool sets its own name,
+   * timeouts and session options.
+   */
   private static final String IGNORED =
       "(fallback_)?application_name|connect_timeout|tcp_user_timeout|options|client_encoding"
           + "|keepalives(_idle|_interval|_count)?|sslcompression";
