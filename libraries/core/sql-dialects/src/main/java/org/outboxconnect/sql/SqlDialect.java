@@ -21,22 +21,25 @@ import org.outboxconnect.storeadmin.Finding;
  */
 public interface SqlDialect {
 
-  /** Whether this is its database. It is asked often, so it must not contact the server. */
+  /**
+   * Whether this dialect is the one for the database. It is called often, so it must not contact
+   * the server.
+   */
   boolean supports(DatabaseMetaData database) throws SQLException;
 
   /** An expression for the microseconds since 1970 in UTC, also usable as a column's default. */
   String nowMicros();
 
-  /** An expression that spreads the texts of a column over 0 to 63, always in the same way. */
+  /**
+   * An expression that maps a text column to a bucket from 0 to 63. The same text must always get
+   * the same bucket.
+   */
   String bucketOf(String column);
 
-  /** The type of a text of at least 2 million Unicode characters. */
+  /** The column type for a string of at least 2 million Unicode characters. */
   String longTextType();
 
-  /**
-   * The type of a Unicode text that is equal only to the very same characters, trailing spaces
-   * included.
-   */
+  /** The column type for a Unicode string that is compared exactly, including trailing spaces. */
   default String textType(int maxLength) {
     return "VARCHAR(" + maxLength + ")";
   }
@@ -47,14 +50,14 @@ public interface SqlDialect {
   }
 
   /**
-   * What follows a column's name so that the database computes it as an integer, and can index it.
-   * Without it, each poll passes over the events that wait behind a parked one.
+   * The clause after a column's name that makes it a computed integer that can be indexed. If this
+   * is empty, each poll has to scan past the events that wait behind a parked one.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();
   }
 
-  /** What follows the closing parenthesis of CREATE TABLE. */
+  /** The options that follow the closing parenthesis of CREATE TABLE. */
   default String tableOptions() {
     return "";
   }
@@ -64,7 +67,10 @@ public interface SqlDialect {
     return "OCTET_LENGTH(" + column + ")";
   }
 
-  /** A condition that a text in lower case is this many hexadecimal digits. */
+  /**
+   * A condition that is true if a lower-case string consists of exactly this many hexadecimal
+   * digits.
+   */
   default String isHex(String text, int digits) {
     String rest = text;
     for (char digit : "123456789abcdef".toCharArray()) {
@@ -73,28 +79,28 @@ public interface SqlDialect {
     return "%s = '%s'".formatted(rest, "0".repeat(digits));
   }
 
-  /** What follows ORDER BY to limit the rows. */
+  /** The clause after ORDER BY that limits the number of rows. */
   default String limit(long rows) {
     return "FETCH FIRST " + rows + " ROWS ONLY";
   }
 
-  /** What follows a query to lock its rows. */
+  /** The clause after a query that locks its rows. */
   default String forUpdate() {
     return "FOR UPDATE";
   }
 
   /**
-   * A table in FROM or UPDATE, with a hint if the planner needs one.
+   * Names a table in FROM or UPDATE, with an index hint if the planner needs one.
    *
-   * @param index null for the primary key
+   * @param index the index to use; null for the primary key
    */
   default String usingIndex(String table, @Nullable String index) {
     return table;
   }
 
   /**
-   * What follows ORDER BY so that the index on {@code (published_at, position)} sorts the
-   * unpublished rows.
+   * The ORDER BY columns with which the database reads the unpublished rows in the order of the
+   * index on {@code (published_at, position)}.
    */
   default String unpublishedOrder() {
     return "published_at, position";
@@ -105,22 +111,23 @@ public interface SqlDialect {
     statement.setString(index, text);
   }
 
-  /** What an error of its driver means. */
+  /** Classifies an error of this database's driver. */
   default SqlFailure classify(SQLException error) {
     return SqlFailure.of(error);
   }
 
   /**
-   * What endangers the guarantees for these tables. It runs in the application's transaction, so it
-   * must not change or commit anything, or start the snapshot.
+   * Finds what endangers the guarantees for these tables. It runs in the application's transaction,
+   * so it must not change or commit anything, or start the snapshot.
    */
   default List<Finding> check(Connection connection, List<String> tables) throws SQLException {
     return List.of();
   }
 
   /**
-   * Marks the open transaction. After a deadlock, many databases roll back and let the next
-   * statement begin a new transaction, which would commit without the earlier changes.
+   * Marks the open transaction, so that the caller can later check that it is still the same one.
+   * After a deadlock, many databases roll back and let the next statement begin a new transaction,
+   * which would commit without the earlier changes.
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());

@@ -9,7 +9,7 @@ import java.sql.SQLTransientConnectionException;
 public enum SqlFailure {
   /** A primary or unique key has rejected a row. */
   DUPLICATE_KEY("23505"),
-  /** The table, column or index to create exists. */
+  /** The table, column or index to create already exists. */
   ALREADY_EXISTS("42P07"),
   /** The table does not exist. */
   MISSING_TABLE("42P01"),
@@ -43,7 +43,10 @@ public enum SqlFailure {
     return sqlState;
   }
 
-  /** The meaning by JDBC's exception classes and the common SQLSTATEs, including the above. */
+  /**
+   * Classifies an error by JDBC's exception classes and the common SQLSTATEs, including those of
+   * these constants.
+   */
   public static SqlFailure of(SQLException error) {
     String state = String.valueOf(error.getSQLState());
     for (SqlFailure failure : values()) {

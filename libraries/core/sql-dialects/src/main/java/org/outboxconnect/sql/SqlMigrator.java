@@ -17,10 +17,10 @@ import org.outboxconnect.sql.internal.Table;
  */
 public final class SqlMigrator {
 
-  /** The version of an outbox. */
+  /** The current schema version of an outbox. */
   public static final int VERSION = Installation.OUTBOX_VERSION;
 
-  /** The version of the inbox. */
+  /** The current schema version of the inbox. */
   public static final int INBOX_VERSION = Installation.INBOX_VERSION;
 
   private SqlMigrator() {}
@@ -44,7 +44,7 @@ public final class SqlMigrator {
   /**
    * Installs the inbox, and returns the earlier version; 0 for none.
    *
-   * @param schema an existing one; null for the connection's own
+   * @param schema an existing schema; null for the connection's own
    */
   public static int migrateInbox(DataSource dataSource, @Nullable String schema)
       throws SQLException {

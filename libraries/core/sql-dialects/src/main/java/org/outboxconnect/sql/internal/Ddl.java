@@ -8,18 +8,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.outboxconnect.sql.SqlFailure;
 
-/** Runs the statements of a migration beside writers and other migrations. */
+/** Runs the statements of a migration while writers and other migrations may be active. */
 final class Ddl {
 
   private static final Semaphore H2_TURN = new Semaphore(1);
   private static final int ATTEMPTS = 5;
 
-  /** For a long transaction, or for another instance that is building the same index. */
+  /**
+   * How long a statement is retried after lock timeouts. It allows for a long transaction, or for
+   * another instance that is building the same index.
+   */
   private static final long LOCK_PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private Ddl() {}
 
-  /** MySQL queues writers behind a statement that waits for a table, so that wait is kept short. */
+  /**
+   * Runs the statements in order. MySQL queues writers behind a statement that waits for a table,
+   * so that wait is kept short.
+   */
   @SuppressWarnings({"try", "UnusedVariable"})
   static void apply(Sql sql, List<String> statements, boolean hasWriters) throws SQLException {
     int timeout = SqlDatabase.networkTimeout(sql.connection());
@@ -33,7 +39,10 @@ final class Ddl {
     }
   }
 
-  /** H2 can lose a table that two sessions alter at once. Its sessions are normally in one JVM. */
+  /**
+   * On H2, waits until no other migration in this JVM is running. H2 can lose a table that two
+   * sessions alter at once, and its sessions are normally in one JVM.
+   */
   private static Sql.Step awaitTurn(Sql sql) {
     if (!(sql.dialect() instanceof H2Dialect)) {
       return () -> {};
@@ -51,7 +60,10 @@ final class Ddl {
     return () -> sql.execute("SET SESSION lock_wait_timeout = " + seconds);
   }
 
-  /** H2 alters a table by copying it, and would lose the rows that are inserted meanwhile. */
+  /**
+   * On H2, pauses all other sessions during an ALTER. H2 alters a table by copying it, and would
+   * lose the rows that are inserted meanwhile.
+   */
   private static Sql.Step pauseOthers(Sql sql, Statement ddl, String statement)
       throws SQLException {
     if (!(sql.dialect() instanceof H2Dialect) || !statement.startsWith("ALTER")) {
@@ -61,7 +73,11 @@ final class Ddl {
     return () -> ddl.execute("SET EXCLUSIVE 0");
   }
 
-  /** Concurrent DDL can also fail in ways that say nothing about the result. */
+  /**
+   * Runs one statement, and counts it as done if what it creates already exists. Most other
+   * failures are retried, because concurrent DDL can fail in ways that say nothing about the
+   * result.
+   */
   @SuppressWarnings({"try", "UnusedVariable"})
   private static void apply(Sql sql, String statement, boolean hasWriters) throws SQLException {
     long start = System.nanoTime();
@@ -88,7 +104,10 @@ final class Ddl {
     }
   }
 
-  /** The driver's message is kept, because these statements contain no data. */
+  /**
+   * Creates the exception for a failed statement. It keeps the driver's message, because these
+   * statements contain no data.
+   */
   private static SQLException failed(Sql sql, String statement, SQLException error) {
     return new HintedSqlException(
         "%s failed: %s".formatted(statement.replaceFirst("(?s) \\(.*", ""), Sql.reasonOf(error)),

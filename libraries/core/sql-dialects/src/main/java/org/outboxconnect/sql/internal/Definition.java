@@ -11,10 +11,10 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
 
 /**
- * A table. A later version can add tables, and columns that may be NULL.
+ * The definition of a table. A later version can add tables, and columns that may be NULL.
  *
- * @param columns each with its name first
- * @param indexes the columns by the index's suffix
+ * @param columns the column definitions, each starting with the column's name
+ * @param indexes the columns of each index, by the suffix of the index's name
  */
 record Definition(
     Table table, List<String> columns, List<String> constraints, Map<String, String> indexes) {
@@ -31,7 +31,10 @@ record Definition(
         List.of());
   }
 
-  /** The outbox comes last, so that writers cannot use a partial installation. */
+  /**
+   * The tables of version 1. The outbox table itself comes last, so that writers cannot use a
+   * partial installation.
+   */
   private static List<Definition> firstOutbox(Table outbox, SqlDialect dialect) {
     String id = " " + dialect.textType(36) + " NOT NULL";
     String text = " " + dialect.longTextType();
@@ -83,7 +86,10 @@ record Definition(
             Map.of("unpublished", "published_at, position")));
   }
 
-  /** Column {@code partition_number} has this name because MySQL reserves {@code partition}. */
+  /**
+   * The tables of the inbox. Column {@code partition_number} has this name because MySQL reserves
+   * {@code partition}.
+   */
   static List<Definition> inbox(Table inbox, SqlDialect dialect) {
     String consumer = "consumer " + dialect.textType(200) + " NOT NULL";
     String topic = "topic " + dialect.textType(249) + " NOT NULL";
@@ -174,7 +180,10 @@ record Definition(
     return column.matches("\\w+ (BIGINT|INTEGER).*");
   }
 
-  /** Whether NULL is a true value for existing rows. In published_at, it would send them again. */
+  /**
+   * Whether a missing column can be added, which needs NULL to be a correct value for the existing
+   * rows. In published_at, NULL would send them again.
+   */
   static boolean canAdd(String column) {
     return !column.matches("(position|published_at) .*|.* NOT NULL.*");
   }
@@ -192,7 +201,10 @@ record Definition(
     return statements;
   }
 
-  /** The statements for the indexes that the dialect's hints cannot find. */
+  /**
+   * The statements that create the missing indexes. An index counts as missing if a query with the
+   * dialect's hint for it fails.
+   */
   List<String> missingIndexes(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();
     for (String suffix : new TreeSet<>(indexes.keySet())) {

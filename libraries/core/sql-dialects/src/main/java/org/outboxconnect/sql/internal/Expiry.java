@@ -16,8 +16,9 @@ public final class Expiry {
 
   /** Deletes the events that were published longer ago than the retention, until interrupted. */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // A relay that stops between marking and unparking leaves such rows. They go first, because
-    // this query fails if the table is not an outbox.
+    // Delete the parked rows whose event is published or gone. A relay that stops between marking
+    // and unparking leaves such rows. This comes first, because this query fails if the table is
+    // not an outbox.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
@@ -39,7 +40,10 @@ public final class Expiry {
     return total;
   }
 
-  /** By the primary key, as the relay marks them: locking the other index first could deadlock. */
+  /**
+   * Deletes one batch of expired events, and returns their number. It deletes by the primary key,
+   * as the relay marks them, because locking the other index first could deadlock.
+   */
   private static int deleteEvents(Sql sql, Table outbox, long until) throws SQLException {
     List<Long> positions =
         sql.query(
@@ -60,7 +64,7 @@ public final class Expiry {
 
   /**
    * Deletes up to {@code limit} of the messages that were received before a time. Their dead
-   * letters go first, so that none is applied twice.
+   * letters are deleted first, so that none is applied twice.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
     record Received(String consumer, String id) {}

@@ -12,7 +12,7 @@ import org.outboxconnect.sql.SqlDialect.TransactionMark;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
-/** H2 2, in any compatibility mode. */
+/** The dialect of H2 version 2, in any compatibility mode. */
 record H2Dialect() implements SqlDialect {
 
   // sample: dialect
@@ -38,7 +38,7 @@ record H2Dialect() implements SqlDialect {
 
   // sample: end
 
-  /** Plain VARCHAR would follow the setting IGNORECASE. */
+  /** Returns a case-sensitive type. Plain VARCHAR would follow the setting IGNORECASE. */
   @Override
   public String textType(int maxLength) {
     return "VARCHAR_CASESENSITIVE(" + maxLength + ")";
@@ -82,8 +82,9 @@ record H2Dialect() implements SqlDialect {
   }
 
   /**
-   * H2 releases any savepoint without an error. A transaction has an ID only once it has written,
-   * so an earlier mark cannot tell.
+   * Marks the transaction by its ID, because H2 releases any savepoint without an error. A
+   * transaction has an ID only once it has written, so a mark that is set before that always
+   * reports it as intact.
    */
   @Override
   public TransactionMark markTransaction(Connection connection) throws SQLException {

@@ -8,7 +8,7 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * The tables of one outbox, or of the inbox.
+ * Installs, checks and removes the tables of one outbox, or of the inbox.
  *
  * <p>DDL commits at once on most databases. Each statement can therefore be repeated, and a version
  * is recorded after its statements. That lets a later call resume, and concurrent calls need no
@@ -98,8 +98,8 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * The statements that install, upgrade or repair it. It refuses if a table of the application has
-   * one of the names.
+   * Returns the statements that install, upgrade or repair the tables. It throws if a table of the
+   * application has one of their names.
    */
   public List<String> statements(Sql sql) throws SQLException {
     List<String> statements = missing(sql);
@@ -147,7 +147,10 @@ public record Installation(Table table, boolean isInbox) {
     return statements;
   }
 
-  /** Only the recorded version proves that a table with missing columns is ours. */
+  /**
+   * Returns the statements that create or repair one table. A table with missing columns is
+   * repaired only if its version is recorded, because nothing else proves that it is ours.
+   */
   private List<String> statements(Sql sql, Definition definition, boolean isRecorded)
       throws SQLException {
     Found found = find(sql, definition);
@@ -174,8 +177,9 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Whether an existing table belongs to this installation. Until a version is recorded, the first
-   * table has to show that there is one: it is created before the others, and dropped after them.
+   * Whether an existing table belongs to this installation. Until a version is recorded, the
+   * installation's first table must also be intact. That table shows that an installation exists,
+   * because it is created before the others and dropped after them.
    */
   private boolean isOurs(Sql sql, Definition definition) throws SQLException {
     return Shape.matches(sql, definition)
@@ -206,7 +210,10 @@ public record Installation(Table table, boolean isInbox) {
         problem + ". Nothing was changed", hint, SqlFailure.ALREADY_EXISTS.sqlState(), 0);
   }
 
-  /** Depending on the database, two such names share their tables or their constraints. */
+  /**
+   * Refuses a name that differs only in case from an installed one. Depending on the database, the
+   * two would share their tables or their constraints.
+   */
   private void requireSameSpelling(Sql sql) throws SQLException {
     for (String name :
         sql.query("SELECT table_name FROM " + versions(sql).table(), row -> row.getString(1))) {
@@ -219,8 +226,8 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * The statements that remove what exists of it. The last installation takes the version table
-   * along.
+   * Returns the statements that remove what exists of this installation. Removing the last
+   * installation also drops the version table.
    */
   public List<String> removal(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();
@@ -235,7 +242,10 @@ public record Installation(Table table, boolean isInbox) {
     return statements;
   }
 
-  /** Names each table that {@link #removal} can drop, also after other removals. */
+  /**
+   * Describes the removal. It names each table that {@link #removal} can drop, including the
+   * version table, which other removals may leave to this one.
+   */
   public String describeRemoval(Sql sql) throws SQLException {
     List<String> names = new ArrayList<>(existing(sql).stream().map(Table::toString).toList());
     if (version(sql) > 0) {
@@ -247,7 +257,7 @@ public record Installation(Table table, boolean isInbox) {
     return "Drop the tables of %s: %s".formatted(table, String.join(", ", names));
   }
 
-  /** Those of its tables that exist. */
+  /** The tables of this installation that exist. */
   public List<Table> existing(Sql sql) throws SQLException {
     List<Table> existing = new ArrayList<>();
     for (Definition definition : definitions(sql)) {
@@ -302,7 +312,10 @@ public record Installation(Table table, boolean isInbox) {
                 "run outboxctl install --outbox " + table));
   }
 
-  /** What is wrong with the application's own tables, which takes longer. */
+  /**
+   * Finds what is wrong with the application's own tables. This takes longer than checking an
+   * installation.
+   */
   public static List<Finding> checkOtherTables(Sql sql) throws SQLException {
     return sql.dialect() instanceof MySqlDialect mysql ? mysql.checkOtherTables(sql) : List.of();
   }

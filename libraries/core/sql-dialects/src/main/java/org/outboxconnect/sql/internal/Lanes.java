@@ -6,30 +6,34 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What version 3 adds to an outbox, so that a poll reads only its own buckets, and no held events.
- * The database computes {@code lane}: the bucket of an unpublished event, plus {@link #HELD} once a
- * relay has set {@code held} to 1. Earlier writers and relays ignore both columns.
+ * The columns and the index that version 3 adds to an outbox, so that a poll reads only its own
+ * buckets, and no held events. The database computes {@code lane}: the bucket of an unpublished
+ * event, plus {@link #HELD} once a relay has set {@code held} to 1. Earlier writers and relays
+ * ignore both columns.
  */
 public record Lanes(Table outbox) {
 
   /** The distance between the two lanes of a bucket. */
   public static final int HELD = 64;
 
-  /** The lane of events that were published or discarded without losing their flag. */
+  /** The lane of events that were published or discarded but still have {@code held} set. */
   private static final int STALE = 2 * HELD;
 
-  /** The table in FROM, read by lane and position. */
+  /** Names the table for a FROM clause, with a hint for the index on lane and position. */
   public String indexed(Sql sql) {
     return sql.dialect().usingIndex(outbox.toString(), outbox.with("lane").name());
   }
 
-  /** Whether a relay can use them. */
+  /** Whether the lane columns and their index exist, so that a relay can use them. */
   public boolean exist(Sql sql) throws SQLException {
     return laneType(sql).isPresent()
         && Definition.succeeds(sql, "SELECT held, lane FROM " + indexed(sql));
   }
 
-  /** Removes the flag from published events, because it would hide their replay. */
+  /**
+   * Clears {@code held} on published events, because it would hide their replay from the relay.
+   * Returns the number of rows changed.
+   */
   public int clearStaleFlags(Sql sql) throws SQLException {
     String stale =
         "SELECT position FROM %s WHERE lane = %s %s"

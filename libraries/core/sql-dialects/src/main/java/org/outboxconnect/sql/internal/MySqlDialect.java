@@ -17,7 +17,7 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
-/** MySQL or MariaDB, through either of their drivers. */
+/** The dialect of MySQL or MariaDB, through either of their drivers. */
 record MySqlDialect(boolean isMariaDb) implements SqlDialect {
 
   private static final String SETTINGS =
@@ -34,7 +34,10 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
                 || database.getDatabaseProductVersion().contains("MariaDB"));
   }
 
-  /** UNIX_TIMESTAMP would be ambiguous in the hour that a time zone repeats. */
+  /**
+   * Computes the time from UTC_TIMESTAMP. UNIX_TIMESTAMP would be ambiguous in the hour that a time
+   * zone repeats.
+   */
   @Override
   public String nowMicros() {
     return "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
@@ -45,7 +48,10 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     return "MOD(CRC32(" + column + "), 64)";
   }
 
-  /** JSON would round numbers, and TEXT is truncated silently without a strict sql_mode. */
+  /**
+   * Returns LONGTEXT. JSON would round numbers, and TEXT is truncated silently without a strict
+   * sql_mode.
+   */
   @Override
   public String longTextType() {
     return "LONGTEXT";
@@ -66,12 +72,17 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     return " ENGINE=InnoDB ROW_FORMAT=DYNAMIC DEFAULT CHARSET=utf8mb4 COLLATE=" + collation();
   }
 
-  /** utf8mb4_bin would ignore trailing spaces. */
+  /**
+   * The binary collation of the tables. It is not utf8mb4_bin, which would ignore trailing spaces.
+   */
   private String collation() {
     return isMariaDb ? "utf8mb4_nopad_bin" : "utf8mb4_0900_bin";
   }
 
-  /** The server evaluates it for each mark too, so it has to be cheap. */
+  /**
+   * Checks the digits with UNHEX. The condition has to be cheap, because the server also evaluates
+   * it each time a row is marked as published.
+   */
   @Override
   public String isHex(String text, int digits) {
     return "COALESCE(LENGTH(UNHEX(%s)), 0) = %s AND LENGTH(%1$s) = %s"
@@ -83,19 +94,27 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     return "LIMIT " + rows;
   }
 
-  /** Another plan could read all published rows, or wait for a writer's uncommitted one. */
+  /**
+   * Forces the index. Another plan could read all published rows, or wait for a writer's
+   * uncommitted row.
+   */
   @Override
   public String usingIndex(String table, @Nullable String index) {
     return "%s FORCE INDEX (%s)".formatted(table, index == null ? "PRIMARY" : index);
   }
 
-  /** With both columns, MySQL would sort the whole backlog for each batch. */
+  /**
+   * Orders by position alone. With both columns, MySQL would sort the whole backlog for each batch.
+   */
   @Override
   public String unpublishedOrder() {
     return "position";
   }
 
-  /** A string would be converted to the connection's character set, with ? for what that lacks. */
+  /**
+   * Binds non-ASCII text as UTF-8 bytes. A string would be converted to the connection's character
+   * set, with ? for each character that the set lacks.
+   */
   @Override
   public void setText(PreparedStatement statement, int index, String text) throws SQLException {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
@@ -192,7 +211,10 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     return findings;
   }
 
-  /** A query of information_schema would start the snapshot of the caller's transaction. */
+  /**
+   * Checks a table's engine and collation with SHOW CREATE TABLE. A query of information_schema
+   * would start the snapshot of the caller's transaction.
+   */
   private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
     Matcher options = OPTIONS.matcher(definition(sql, table));
     if (!options.find()) { // modes such as ANSI omit the options
@@ -241,7 +263,10 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     return List.of();
   }
 
-  /** The application's own tables whose changes would outlast the rollback of their events. */
+  /**
+   * Finds the application's own tables that are not transactional. Their changes would outlast the
+   * rollback of their events.
+   */
   List<Finding> checkOtherTables(Sql sql) throws SQLException {
     return sql.query(
         "SELECT table_name, engine FROM information_schema.tables JOIN information_schema.engines USING (engine) WHERE table_schema = DATABASE() AND transactions = 'NO' ORDER BY 1 LIMIT 100",

@@ -12,7 +12,10 @@ import org.outboxconnect.contract.internal.Queries;
  */
 public record PostgresExpiry(
     Connection connection, String table, String home, boolean isPartitioned) {
-  /** The functions are where the table's owner ran the migrations, or on the search path. */
+  /**
+   * Finds the schema of an outbox's functions, and whether its table is partitioned. The functions
+   * are where the table's owner ran the migrations, or on the search path.
+   */
   private static final String DESCRIBE =
       """
       SELECT pronamespace::regnamespace::text, relkind = 'p' FROM pg_catalog.pg_class, pg_catalog.pg_proc AS function
@@ -21,7 +24,7 @@ public record PostgresExpiry(
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC LIMIT 1
       """;
 
-  /** For a table, named as in SQL. */
+  /** Looks up the outbox with this table name, written as in SQL. */
   public static PostgresExpiry of(Connection connection, String table) throws SQLException {
     return Queries.query(
             connection,

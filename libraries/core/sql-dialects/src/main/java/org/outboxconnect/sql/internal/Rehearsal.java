@@ -17,7 +17,10 @@ public record Rehearsal(Table outbox) {
 
   private static final int BINLOG_FORMAT_ERROR = 1665;
 
-  /** The first statement that fails. A missing privilege is left to the caller, and is thrown. */
+  /**
+   * Runs the statements, and returns a finding for the first one that the server rejects. A
+   * classified failure, such as a missing privilege, is thrown for the caller to handle.
+   */
   public Optional<Finding> run(Sql sql) throws SQLException {
     for (String text : statements(sql)) {
       try (Statement statement = sql.connection().createStatement()) {
@@ -42,7 +45,10 @@ public record Rehearsal(Table outbox) {
     return Optional.empty();
   }
 
-  /** The same for a login that may only read, and so has to ask for the settings. */
+  /**
+   * Runs the statements like {@link #run}, but tolerates a login that may only read. For such a
+   * login, it checks MySQL's binlog settings instead.
+   */
   public Optional<Finding> runAsFarAsAllowed(Sql sql) throws SQLException {
     try {
       return run(sql);

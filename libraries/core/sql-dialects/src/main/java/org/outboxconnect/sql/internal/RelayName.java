@@ -13,7 +13,7 @@ public record RelayName(String instance, int destination) {
 
   private static final Pattern DECLARED = Pattern.compile("(?s)(.*) to:([0-9a-f]{8})");
 
-  /** Reads the column. */
+  /** Parses a value of the column. */
   public static RelayName parse(String column) {
     Matcher parts = DECLARED.matcher(column);
     return parts.matches()

@@ -16,7 +16,10 @@ import org.outboxconnect.sql.SqlFailure;
 /** Compares an existing table with the definition that has its name. */
 final class Shape {
 
-  /** By the type's name, because SQLite's driver reports every unknown type as numeric. */
+  /**
+   * Matches the names of numeric types. The name is used because SQLite's driver reports every
+   * unknown type as numeric.
+   */
   private static final Pattern NUMERIC = Pattern.compile("(?i)\\w*(INT|NUM|DEC|SERIAL).*");
 
   private Shape() {}

@@ -33,10 +33,14 @@ import org.outboxconnect.storeadmin.Finding;
  */
 public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) {
 
-  /** The rule of a {@link Finding} that a failover can resolve. */
+  /**
+   * The rule name of the {@link Finding} about a read-only server, which a failover can resolve.
+   */
   public static final String READ_ONLY_RULE = "read-only-server";
 
-  /** The most values in one list, which is within the limits of all common databases. */
+  /**
+   * The maximum number of values in one SQL list. It is within the limits of all common databases.
+   */
   public static final int MAX_LIST = 1_000;
 
   private static final List<SqlDialect> DIALECTS =
@@ -50,12 +54,15 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
                   new SqliteDialect()))
           .toList();
 
-  /** For a connection whose transactions belong to the caller. */
+  /** Creates an instance for a connection whose transactions belong to the caller. */
   public Sql(Connection connection, SqlDialect dialect) {
     this(connection, dialect, false);
   }
 
-  /** Empty if no dialect supports the database, as for PostgreSQL. It sends nothing. */
+  /**
+   * Wraps a connection with its database's dialect, without sending a statement. The result is
+   * empty if no dialect supports the database, as for PostgreSQL.
+   */
   public static Optional<Sql> of(Connection connection) throws SQLException {
     DatabaseMetaData database = connection.getMetaData();
     if (database != null) {
@@ -69,14 +76,17 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * The same for a connection that is ours. A MySQL proxy may send queries to a replica, unless
-   * they are in a transaction.
+   * Returns a copy whose queries reach the primary, for a connection that this library controls. A
+   * MySQL proxy may send queries to a replica, unless they are in a transaction.
    */
   public Sql readingPrimary() {
     return new Sql(connection, dialect, dialect instanceof MySqlDialect);
   }
 
-  /** Runs queries that share that transaction. They must not lock or change rows. */
+  /**
+   * Runs queries, in one shared transaction if that is needed for them to reach the primary. They
+   * must not lock or change rows.
+   */
   @SuppressWarnings({"try", "UnusedVariable"})
   public <T> T read(SqlDatabase.Work<T> queries) throws SQLException {
     if (!pinsReads || !connection.getAutoCommit()) {
@@ -89,7 +99,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
     }
   }
 
-  /** What has to follow other statements, even after their failure. */
+  /** A cleanup step that has to follow other statements, even if they fail. */
   interface Step extends AutoCloseable {
     @Override
     void close() throws SQLException;
@@ -103,7 +113,10 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
     }
   }
 
-  /** Begins a DELETE by the primary key. Another plan would wait for uncommitted inserts. */
+  /**
+   * Returns the start of a DELETE statement that uses the primary key. Another plan would wait for
+   * uncommitted inserts.
+   */
   public String deleteByKey(Table table) {
     return dialect instanceof MySqlDialect
         ? "DELETE %s FROM %s".formatted(table, dialect.usingIndex(table.toString(), null))
@@ -124,14 +137,20 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
     }
   }
 
-  /** The first column of the first row; empty if it is NULL or there is no row. */
+  /**
+   * Runs a query, and returns the first column of its first row; empty if that is NULL or there is
+   * no row.
+   */
   public Optional<Long> number(String sql, @Nullable Object... parameters) throws SQLException {
     RowMapper<Optional<Long>> first =
         row -> row.getObject(1) == null ? Optional.empty() : Optional.of(row.getLong(1));
     return query(sql, first, parameters).stream().findFirst().flatMap(value -> value);
   }
 
-  /** Returns the number of rows. MySQL's drivers can be set to count only those that changed. */
+  /**
+   * Runs a statement, and returns the number of affected rows. MySQL's drivers can be set to count
+   * only the rows that changed.
+   */
   public int update(String sql, @Nullable Object... parameters) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       bind(statement, 1, Arrays.asList(parameters));
@@ -142,8 +161,8 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns false if a key exists; nothing is inserted then. INSERT IGNORE would hide other errors
-   * too.
+   * Runs an INSERT, and returns false if the key already exists, in which case nothing is inserted.
+   * It does not use INSERT IGNORE, which would hide other errors too.
    */
   public boolean insertIfAbsent(String sql, @Nullable Object... parameters) throws SQLException {
     try {
@@ -208,7 +227,9 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
         && String.valueOf(error.getMessage()).startsWith("Streaming result set");
   }
 
-  /** The server's own words, which can quote the values of a statement or a row. */
+  /**
+   * The first line of the server's own message, which can quote the values of a statement or a row.
+   */
   static String reasonOf(SQLException error) {
     return String.valueOf(error.getMessage())
         .lines()
@@ -217,7 +238,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
         .replaceFirst("; SQL statement:$|\\.$", "");
   }
 
-  /** What an operator can do about it; empty if that is unknown. */
+  /** What an operator can do about a failure; empty if that is unknown. */
   public static String hint(SqlFailure failure) {
     return switch (failure) {
       case MISSING_TABLE, MISSING_COLUMN -> "run outboxctl install";
@@ -228,12 +249,12 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
     };
   }
 
-  /** Placeholders for a list. */
+  /** Returns one placeholder for each value, separated by commas. */
   public static String marks(Collection<?> values) {
     return String.join(", ", Collections.nCopies(values.size(), "?"));
   }
 
-  /** Numbers for a list. */
+  /** Formats numbers as a comma-separated SQL list. */
   public static String numbers(Collection<? extends Number> values) {
     return values.stream().map(Object::toString).collect(Collectors.joining(", "));
   }
@@ -247,12 +268,15 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
     return chunks;
   }
 
-  /** The time in a column. */
+  /** Converts a column's microseconds since 1970 to an instant. */
   public static Instant instant(long micros) {
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
-  /** A time for a column. Those beyond its range become its limits. */
+  /**
+   * Converts an instant to a column's microseconds since 1970. An instant beyond the column's range
+   * is clamped to it.
+   */
   public static long micros(Instant time) {
     long limit = Long.MAX_VALUE / 1_000_000 - 1;
     return Math.max(-limit, Math.min(limit, time.getEpochSecond())) * 1_000_000

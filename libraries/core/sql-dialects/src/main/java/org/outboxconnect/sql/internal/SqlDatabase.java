@@ -34,8 +34,8 @@ public final class SqlDatabase implements AutoCloseable {
   private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
   /**
-   * Keeps the connections of a {@link UrlDataSource} open. Any other is taken for a pool, and gets
-   * each connection back at once and unchanged.
+   * Creates a database that keeps the connections of a {@link UrlDataSource} open. Any other data
+   * source is assumed to be a pool, and gets each connection back at once and unchanged.
    *
    * @param timeout how long to wait for one answer; zero for the data source's own setting
    */
@@ -49,7 +49,7 @@ public final class SqlDatabase implements AutoCloseable {
     return source;
   }
 
-  /** Runs the work. */
+  /** Runs the work on one connection, and returns its result. */
   public <T> T call(Work<T> work) throws SQLException {
     return source instanceof UrlDataSource ? onOwn(work) : onBorrowed(work);
   }
@@ -95,7 +95,10 @@ public final class SqlDatabase implements AutoCloseable {
         });
   }
 
-  /** After a switchover, a pool would lend connections to the former primary until they expire. */
+  /**
+   * Makes the pool discard a connection. After a switchover, it would otherwise lend connections to
+   * the former primary until they expire.
+   */
   private static void evict(Connection connection) {
     try (connection;
         Statement statement = connection.createStatement()) {
@@ -176,7 +179,7 @@ public final class SqlDatabase implements AutoCloseable {
     }
   }
 
-  /** Closes the connections that it keeps. It can still be used. */
+  /** Closes the idle connections. This object can still be used afterwards. */
   @Override
   public void close() {
     for (Idle last; (last = idle.pollFirst()) != null; ) {
@@ -192,7 +195,7 @@ public final class SqlDatabase implements AutoCloseable {
     }
   }
 
-  /** Without secrets. */
+  /** Names the database without revealing secrets. */
   @Override
   public String toString() {
     return source instanceof UrlDataSource

@@ -10,7 +10,10 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
-/** SQLite 3.43 or later. It has one writer at a time, and its driver reports no SQLSTATE. */
+/**
+ * The dialect of SQLite 3.43 or later. SQLite has one writer at a time, and its driver reports no
+ * SQLSTATE.
+ */
 record SqliteDialect() implements SqlDialect {
 
   @Override
@@ -23,7 +26,10 @@ record SqliteDialect() implements SqlDialect {
     return "CAST(unixepoch('subsec') * 1000000 AS INTEGER)";
   }
 
-  /** It has no hash function. IDs differ most in their last characters. */
+  /**
+   * Derives the bucket from the last two characters. SQLite has no hash function, and IDs differ
+   * most in their last characters.
+   */
   @Override
   public String bucketOf(String column) {
     return "(coalesce(unicode(substr(%1$s, -1)) + 10 * unicode(substr(%1$s, -2)), 0) & 63)"
@@ -35,7 +41,7 @@ record SqliteDialect() implements SqlDialect {
     return "TEXT";
   }
 
-  /** Without AUTOINCREMENT it would reuse the positions of deleted rows. */
+  /** Uses AUTOINCREMENT, without which SQLite would reuse the positions of deleted rows. */
   @Override
   public String positionType() {
     return "INTEGER PRIMARY KEY AUTOINCREMENT";
@@ -56,7 +62,10 @@ record SqliteDialect() implements SqlDialect {
     return index == null ? table : table + " INDEXED BY " + index;
   }
 
-  /** A connection in autocommit is the relay's or a tool's, and begins no transaction. */
+  /**
+   * Warns if the connection's transactions begin without the write lock. A connection in autocommit
+   * is exempt: it is the relay's or a tool's, and begins no transaction.
+   */
   @Override
   public List<Finding> check(Connection connection, List<String> tables) throws SQLException {
     return connection.getAutoCommit() || !isDeferred(connection)
@@ -71,7 +80,10 @@ record SqliteDialect() implements SqlDialect {
                 "add transaction_mode=IMMEDIATE to the application's JDBC URL"));
   }
 
-  /** The mode can come from the URL or from properties, so only the driver knows it. */
+  /**
+   * Whether the connection's transaction mode is DEFERRED. The mode can come from the URL or from
+   * properties, so only the driver knows it.
+   */
   private static boolean isDeferred(Connection connection) throws SQLException {
     try {
       Object own = connection.unwrap(Connection.class);
@@ -87,7 +99,10 @@ record SqliteDialect() implements SqlDialect {
     }
   }
 
-  /** A transaction that writes fails if another has written since it read. */
+  /**
+   * Returns no locking clause. In SQLite, a transaction that writes fails if another has written
+   * since it read.
+   */
   @Override
   public String forUpdate() {
     return "";

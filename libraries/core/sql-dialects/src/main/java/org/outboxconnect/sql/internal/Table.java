@@ -8,14 +8,17 @@ import org.outboxconnect.contract.internal.InvalidInputException;
 /**
  * The name of a table, which needs no quotes on any database.
  *
- * @param schema null for the connection's own
+ * @param schema its schema; null for the connection's own
  */
 public record Table(@Nullable String schema, String name) {
 
   private static final Pattern NAME =
       Pattern.compile("(?:([A-Za-z_]\\w{0,63})\\.)?([A-Za-z_]\\w{0,62})");
 
-  /** Leaves room for the suffixes within MySQL's 64 characters. */
+  /**
+   * The maximum length of an outbox's name. It leaves room for the suffixes within MySQL's limit of
+   * 64 characters.
+   */
   private static final int MAX_OUTBOX_LENGTH = 48;
 
   /** Reads {@code table} or {@code schema.table}, and rejects anything that would need quotes. */
@@ -27,7 +30,10 @@ public record Table(@Nullable String schema, String name) {
     return new Table(parts.group(1), parts.group(2));
   }
 
-  /** The same for an outbox, whose other tables are named after it. */
+  /**
+   * Parses the name of an outbox, and rejects one that is too long or reserved. The outbox's other
+   * tables are named after it.
+   */
   public static Table outbox(String text) {
     Table table = parse(text);
     if (table.name.length() > MAX_OUTBOX_LENGTH) {
@@ -65,7 +71,7 @@ public record Table(@Nullable String schema, String name) {
     return new Table(schema, other);
   }
 
-  /** As SQL writes it. */
+  /** The name as SQL writes it, with its schema if it has one. */
   @Override
   public String toString() {
     return schema == null ? name : schema + "." + name;

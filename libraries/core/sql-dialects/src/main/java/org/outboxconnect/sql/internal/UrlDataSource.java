@@ -39,7 +39,7 @@ public final class UrlDataSource implements DataSource {
   private final Driver driver;
 
   /**
-   * Does not connect yet.
+   * Finds the driver for the URL, without connecting yet.
    *
    * @throws IllegalArgumentException if there is no driver for the URL
    */
@@ -99,7 +99,10 @@ public final class UrlDataSource implements DataSource {
     }
   }
 
-  /** Some drivers repeat the URL, whose parameters can contain secrets. */
+  /**
+   * Converts a connection failure to an exception that omits the URL's parameters. Some drivers
+   * repeat the URL, whose parameters can contain secrets.
+   */
   private SQLException explain(Exception failure) {
     String reason =
         String.valueOf(Causes.root(failure).getMessage())

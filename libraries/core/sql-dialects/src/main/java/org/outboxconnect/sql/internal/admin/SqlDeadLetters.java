@@ -49,7 +49,10 @@ final class SqlDeadLetters implements DeadLetters {
                     .collect(Collectors.joining(" OR ", " AND (", ")")));
   }
 
-  /** A record without a valid message ID is known by its position. */
+  /**
+   * Returns the SQL condition for one ID, and adds its parameters. A record without a valid message
+   * ID is identified by its position.
+   */
   private String condition(String id) {
     Matcher position = POSITION.matcher(id);
     if (!position.matches()) {
@@ -126,8 +129,9 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * In one transaction, so that a consumer does not retry a later record before the change. Returns
-   * the keys, as parameters of {@link #WAITING}.
+   * Applies a statement to the selected rows, and requests a retry of the records that wait behind
+   * them. Both happen in one transaction, so that a consumer does not retry a later record before
+   * the change. Returns the rows' keys, as parameters of {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
     return admin.call(

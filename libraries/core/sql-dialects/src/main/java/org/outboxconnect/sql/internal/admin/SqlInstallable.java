@@ -53,7 +53,10 @@ abstract class SqlInstallable implements Installable {
     return String.join(";\n", statements) + ";\n";
   }
 
-  /** 0 if an interrupted removal has already dropped the table. */
+  /**
+   * Counts the rows of a table that match a condition; 0 if an interrupted removal has already
+   * dropped the table.
+   */
   long countIfExists(Table counted, String condition) {
     return admin.call(
         sql ->

@@ -16,7 +16,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 /** The rows of {@code <outbox>_parked} that wait for an operator. */
 record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
 
-  /** The subquery makes the few parked rows drive the join, whatever the backlog is. */
+  /**
+   * Returns the FROM and WHERE clauses that select the parked, unpublished events. The subquery
+   * makes the few parked rows drive the join, however large the backlog is.
+   */
   static String from(Table outbox) {
     return "FROM %s p WHERE p.state = 'parked' AND (SELECT count(*) FROM %s e WHERE e.id = p.event_id AND e.published_at IS NULL) > 0"
         .formatted(outbox.with("parked"), outbox);
@@ -122,7 +125,12 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
     }
   }
 
-  /** The mark comes first: without its parked row, an unpublished event would be sent. */
+  /**
+   * {@inheritDoc}
+   *
+   * <p>Each event is marked before its parked row is deleted, because an unpublished event without
+   * that row would be sent.
+   */
   @Override
   public void discard(List<String> ids) {
     Table parked = outbox.with("parked");

@@ -69,7 +69,10 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
     return sum(true, event -> selected.test(event) ? replace(event, correction.apply(event)) : 0);
   }
 
-  /** Parked events come last, because the relay then sends those that have waited for them. */
+  /**
+   * Applies a change to each pending event, and returns the sum of the results. Parked events are
+   * changed last, because the relay then sends the events that have waited behind them.
+   */
   private long sum(boolean withContent, ToLongFunction<Pending> change) {
     AtomicLong changed = new AtomicLong();
     for (boolean isParked : List.of(false, true)) {
@@ -92,7 +95,10 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
         event, String.join(" = ?, ", names) + " = ?", names.stream().map(columns::get).toList());
   }
 
-  /** The update comes first: without its parked row, the event would be sent as it is. */
+  /**
+   * Updates an unpublished event, and then deletes its parked row. In the opposite order, the event
+   * could be sent unchanged.
+   */
   private int update(Pending event, String set, List<?> values) {
     return admin.call(
         sql -> {

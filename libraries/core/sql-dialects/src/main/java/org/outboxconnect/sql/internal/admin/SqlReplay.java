@@ -98,7 +98,11 @@ final class SqlReplay implements OutboxAdmin.Replay {
     return counts;
   }
 
-  /** Another process may have taken some of the rows. */
+  /**
+   * {@inheritDoc}
+   *
+   * <p>It skips the rows that another process has already taken for the same replay.
+   */
   @Override
   public int advance(int limit) {
     return admin.call(
