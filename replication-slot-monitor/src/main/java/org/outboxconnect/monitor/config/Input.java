@@ -22,8 +22,8 @@ final class Input {
   private static final Pattern INDEX = Pattern.compile("(?<=_)\\d{1,3}(?=_|$)");
 
   /**
-   * Matches the variables that Kubernetes sets in every pod if a service is named
-   * {@code outbox-monitor}. They are ignored.
+   * Matches the variables that Kubernetes sets in every pod if a service is named {@code
+   * outbox-monitor}. They are ignored.
    */
   private static final Pattern SERVICE_LINK =
       Pattern.compile(

@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which slots of a server to show. A slot is shown if it is expected, or if a pattern of
- * {@code include} matches its whole name and none of {@code exclude} does.
+ * Which slots of a server to show. A slot is shown if it is expected, or if a pattern of {@code
+ * include} matches its whole name and none of {@code exclude} does.
  *
  * @param include patterns in which {@code *} stands for any characters
  * @param exclude patterns of the same form

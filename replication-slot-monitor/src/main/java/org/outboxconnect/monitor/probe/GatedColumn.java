@@ -9,8 +9,8 @@ import java.util.TreeMap;
  * newest known one.
  *
  * @param type SQL type of the NULL that stands for it on older servers
- * @param expressions the column's SQL expressions, each keyed by the first
- *     {@code server_version_num} that has it
+ * @param expressions the column's SQL expressions, each keyed by the first {@code
+ *     server_version_num} that has it
  */
 record GatedColumn(String alias, String type, Map<Integer, String> expressions) {
 

@@ -56,8 +56,8 @@ record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
   }
 
   /**
-   * Whether a discovered outbox shows any sign of use. The migrations always create table
-   * {@code outbox}, even where only other outboxes are used.
+   * Whether a discovered outbox shows any sign of use. The migrations always create table {@code
+   * outbox}, even where only other outboxes are used.
    */
   private static boolean isUsed(OutboxSample outbox) {
     RelayStatus status = Objects.requireNonNull(outbox.status());

@@ -67,9 +67,9 @@ final class ServerProbes {
   }
 
   /**
-   * Reads the open transactions that have a transaction ID, in all databases. Without
-   * {@code pg_read_all_stats}, the server shows the IDs of other roles' transactions but not when
-   * they began, so the oldest cannot be determined.
+   * Reads the open transactions that have a transaction ID, in all databases. Without {@code
+   * pg_read_all_stats}, the server shows the IDs of other roles' transactions but not when they
+   * began, so the oldest cannot be determined.
    */
   static OpenTransactions writers(Session session) throws SQLException {
     // Checked first, or the result would depend on whether anyone is writing right now.

@@ -44,8 +44,8 @@ public final class Monitor implements AutoCloseable {
   private final List<Consumer<MonitorStatus>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * Counts the users of the shared resources: the loops and this object. A poll can outlive
-   * {@link #close}, so the last user cleans up.
+   * Counts the users of the shared resources: the loops and this object. A poll can outlive {@link
+   * #close}, so the last user cleans up.
    */
   private final AtomicInteger users;
 

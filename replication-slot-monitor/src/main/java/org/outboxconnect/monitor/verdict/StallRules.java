@@ -24,9 +24,9 @@ final class StallRules {
   private StallRules() {}
 
   /**
-   * Detects a consumer that has stopped sending status updates. The slot stays active until
-   * {@code wal_sender_timeout} closes the connection, and the connector is still frozen after that.
-   * If the slot is at its cap, the checkpointer waits for it.
+   * Detects a consumer that has stopped sending status updates. The slot stays active until {@code
+   * wal_sender_timeout} closes the connection, and the connector is still frozen after that. If the
+   * slot is at its cap, the checkpointer waits for it.
    */
   static Optional<Judgement> frozen(Situation now) {
     Duration silent = now.isActive() ? now.history().silent() : now.history().silentAtDisconnect();

@@ -62,8 +62,8 @@ public record Thresholds(
     Duration waitingWarning) {
 
   /**
-   * Creates thresholds that warn about waiting events after a minute, or sooner if
-   * {@code confirmFlat} or {@code waitingCritical} is lower.
+   * Creates thresholds that warn about waiting events after a minute, or sooner if {@code
+   * confirmFlat} or {@code waitingCritical} is lower.
    */
   public Thresholds(
       Duration silentWarning,

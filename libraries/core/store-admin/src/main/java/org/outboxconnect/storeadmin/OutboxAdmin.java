@@ -126,8 +126,8 @@ public interface OutboxAdmin extends Installable {
    * @param isSetUp false as long as neither a relay nor a publication has ever included the outbox
    * @param reportsProgress whether the relay reports its progress; if not, the delay is unknown,
    *     and the oldest age is that of the fallback rows
-   * @param problemCode the code of the first finding, if that finding's rule is
-   *     {@code outbox-problem}
+   * @param problemCode the code of the first finding, if that finding's rule is {@code
+   *     outbox-problem}
    * @param findings the findings that only this kind of store can have
    */
   record Relay(

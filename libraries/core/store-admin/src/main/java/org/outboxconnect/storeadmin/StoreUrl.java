@@ -35,8 +35,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and
-   * {@code password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
+   * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
+   * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
    * @param user overrides the user in the URL, as {@code password} overrides its password
    * @throws IllegalArgumentException if a part of the password could be taken for the address
@@ -117,8 +117,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Returns a copy that takes a missing user or password from {@code OUTBOX_STORE_USER} or
-   * {@code OUTBOX_STORE_PASSWORD}.
+   * Returns a copy that takes a missing user or password from {@code OUTBOX_STORE_USER} or {@code
+   * OUTBOX_STORE_PASSWORD}.
    */
   public StoreUrl completedFrom(Map<String, String> environment) {
     return new StoreUrl(
