@@ -57,6 +57,7 @@ record MemoryCommands(MemoryServer server) {
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
           tables.held.values().removeIf(Objects::isNull);
+          tables.copies.values().removeIf(copy -> copy.id().equals(id));
         });
   }
 
