@@ -37,7 +37,6 @@ public final class EmbeddedStack implements AutoCloseable {
   private @Nullable ConnectCluster connect;
   private @Nullable TcpProxy databaseProxy;
   private @Nullable TcpProxy brokerProxy;
-  private @Nullable String workersServers;
 
   private EmbeddedStack(Consumer<String> progress) {
     this.progress = progress;
@@ -91,7 +90,8 @@ public final class EmbeddedStack implements AutoCloseable {
    * do.
    */
   public String workersBootstrapServers() {
-    return workersServers == null ? broker().bootstrapServers() : workersServers;
+    String detour = broker().detourServers();
+    return detour.isEmpty() ? broker().bootstrapServers() : detour;
   }
 
   /** The Connect workers. */
@@ -159,12 +159,12 @@ public final class EmbeddedStack implements AutoCloseable {
   private void startServers(EmbeddedStackBuilder plan) {
     if (plan.proxies || plan.login != null) {
       int listenerPort = FreePorts.next();
-      workersServers = "127.0.0.1:" + listenerPort;
+      String address = "127.0.0.1:" + listenerPort;
       if (plan.proxies) {
         brokerProxy = proxyTo("127.0.0.1", listenerPort);
-        workersServers = brokerProxy.host() + ":" + brokerProxy.port();
+        address = brokerProxy.host() + ":" + brokerProxy.port();
       }
-      plan.broker.detour(listenerPort, workersServers, plan.login);
+      plan.broker.detour(listenerPort, address, plan.login).detourReachesAllNodes();
     }
     CompletableFuture<PostgresServer> database =
         async(() -> plan.postgres == null ? null : plan.postgres.start(folder), "PostgreSQL");

@@ -148,7 +148,7 @@ public final class EmbeddedStackBuilder {
 
   /**
    * Lets the workers reach database and broker through proxies that a test can cut; everybody else
-   * goes the straight way.
+   * goes the straight way. Of several brokers, only the first has a proxy.
    */
   public EmbeddedStackBuilder workersBehindProxies() {
     proxies = true;

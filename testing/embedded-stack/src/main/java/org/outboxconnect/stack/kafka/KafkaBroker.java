@@ -74,6 +74,16 @@ public final class KafkaBroker implements AutoCloseable {
         ",", cluster.stream().map(node -> node.settings.bootstrapServers()).toList());
   }
 
+  /** Address for the clients of a detour: {@code host:port} of each node that has one. */
+  public String detourServers() {
+    return String.join(
+        ",",
+        cluster.stream()
+            .flatMap(node -> Stream.ofNullable(node.settings.detour()))
+            .map(Detour::address)
+            .toList());
+  }
+
   /** All brokers of its cluster, including this one, in the order of their node IDs from 1. */
   public List<KafkaBroker> cluster() {
     return List.copyOf(cluster);
@@ -256,6 +266,7 @@ public final class KafkaBroker implements AutoCloseable {
     private int port;
     private int nodes = 1;
     private @Nullable Detour detour;
+    private boolean detourReachesAllNodes;
 
     private Builder() {}
 
@@ -279,6 +290,15 @@ public final class KafkaBroker implements AutoCloseable {
      */
     public Builder detour(int listenerPort, String address, @Nullable ScramLogin login) {
       this.detour = new Detour(listenerPort, address, login);
+      return this;
+    }
+
+    /**
+     * Lets the clients of the detour reach the other brokers too, each directly on a second port.
+     * Otherwise they see only the first broker.
+     */
+    public Builder detourReachesAllNodes() {
+      this.detourReachesAllNodes = true;
       return this;
     }
 
@@ -329,7 +349,7 @@ public final class KafkaBroker implements AutoCloseable {
             new BrokerSettings(
                 node == 1 ? clientPort : FreePorts.next(),
                 controllerPorts.get(node - 1),
-                node == 1 ? detour : null,
+                node == 1 ? detour : detourOfFurtherNode(),
                 folder.folder(name),
                 own);
         cluster.add(
@@ -345,6 +365,14 @@ public final class KafkaBroker implements AutoCloseable {
         throw failure;
       }
       return cluster.get(0);
+    }
+
+    private @Nullable Detour detourOfFurtherNode() {
+      if (detour == null || !detourReachesAllNodes) {
+        return null;
+      }
+      int listenerPort = FreePorts.next();
+      return new Detour(listenerPort, "127.0.0.1:" + listenerPort, detour.login());
     }
   }
 }

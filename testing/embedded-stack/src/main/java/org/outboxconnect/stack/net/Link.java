@@ -39,6 +39,12 @@ final class Link {
     interrupt();
   }
 
+  /** Carries nothing any more, and tells neither side. */
+  void dropSilently() {
+    up.discard();
+    down.discard();
+  }
+
   List<Thread> threads() {
     return Stream.of(up, down).flatMap(pump -> pump.threads().stream()).toList();
   }

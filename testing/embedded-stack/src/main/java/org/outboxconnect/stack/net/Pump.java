@@ -27,6 +27,7 @@ final class Pump {
   private final Traffic traffic;
   private final BlockingQueue<Chunk> inFlight = new LinkedBlockingQueue<>(CHUNKS_IN_FLIGHT);
   private final List<Thread> threads;
+  private volatile boolean discarding;
 
   /**
    * @param finished runs once, on a thread of the pump, when nothing more will be carried
@@ -48,6 +49,11 @@ final class Pump {
 
   void start() {
     threads.forEach(Thread::start);
+  }
+
+  /** Discards all further bytes, and does not pass on the end of the stream. */
+  void discard() {
+    discarding = true;
   }
 
   /** Ends both threads; the sockets must be closed already, as reads can't be interrupted. */
@@ -90,11 +96,15 @@ final class Pump {
       while (chunk.bytes().hasRemaining()) {
         traffic.awaitPassage(chunk.readAtNanos());
         TimeUnit.NANOSECONDS.sleep(traffic.carry(chunk.bytes().remaining()));
-        out.write(chunk.bytes().array());
+        if (!discarding) {
+          out.write(chunk.bytes().array());
+        }
         chunk = inFlight.take();
       }
       traffic.awaitPassage(chunk.readAtNanos());
-      to.shutdownOutput();
+      if (!discarding) {
+        to.shutdownOutput();
+      }
     } catch (InterruptedException end) {
       Thread.currentThread().interrupt();
     } catch (IOException receiverGone) {

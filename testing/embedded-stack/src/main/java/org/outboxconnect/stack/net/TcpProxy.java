@@ -102,6 +102,19 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /**
+   * Discards all further bytes of the open connections, like a gateway that has lost its state.
+   * Neither side is told, not even when the other one closes. New connections work, and {@link
+   * #restore()} does not repair the old ones.
+   *
+   * @return how many connections were open
+   */
+  public int dropSilently() {
+    List<Link> open = List.copyOf(links);
+    open.forEach(Link::dropSilently);
+    return open.size();
+  }
+
+  /**
    * Holds every byte back for the given time, each way; the order is kept. Zero ends the delay.
    *
    * @throws IllegalArgumentException if the delay is negative

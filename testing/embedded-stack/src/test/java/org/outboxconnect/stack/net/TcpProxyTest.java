@@ -118,6 +118,22 @@ class TcpProxyTest {
   }
 
   @Test
+  void should_carry_only_new_connections_when_the_open_ones_are_dropped_silently()
+      throws IOException {
+    Socket before = connect();
+    assertThat(echo(before, "hello")).isEqualTo("hello");
+
+    assertThat(proxy.dropSilently()).isEqualTo(1);
+
+    assertThat(echo(connect(), "new")).isEqualTo("new");
+    before.getOutputStream().write("lost".getBytes(UTF_8));
+    before.shutdownOutput();
+    before.setSoTimeout(300);
+    assertThatThrownBy(() -> before.getInputStream().read())
+        .isInstanceOf(SocketTimeoutException.class);
+  }
+
+  @Test
   void should_end_stalled_connections_when_cut_after_a_stall() throws IOException {
     Socket client = connect();
     assertThat(echo(client, "hello")).isEqualTo("hello");
