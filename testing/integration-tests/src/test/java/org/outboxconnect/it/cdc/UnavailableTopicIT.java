@@ -1,8 +1,12 @@
 package org.outboxconnect.it.cdc;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -11,16 +15,18 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.stack.connect.ConnectCluster;
 import org.outboxconnect.stack.kafka.KafkaBroker;
+import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.process.Wait;
 
 /**
- * One of three brokers is down, and a topic requires all three. {@code DebeziumComparisonIT} has
- * the default preset.
+ * A fault of one of three brokers stalls a topic, or one of its partitions. The package {@code
+ * comparison} has these faults for the default preset.
  */
 @Tag("extended")
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -32,6 +38,7 @@ class UnavailableTopicIT {
           stack ->
               stack
                   .brokers(3)
+                  .workersBehindProxies()
                   .workerSetting("config.storage.replication.factor", "3")
                   .workerSetting("offset.storage.replication.factor", "3")
                   .workerSetting("status.storage.replication.factor", "3"));
@@ -87,6 +94,75 @@ class UnavailableTopicIT {
 
       Parking.requireInOrder(ofStrict, Parking.numbers(1, 20));
       Parking.requireInOrder(ofHealthy, Parking.numbers(1, 20));
+    }
+  }
+
+  @Test
+  void should_let_only_the_events_of_an_offline_partition_wait_when_polling() throws Exception {
+    try (PolledTopics topics = new PolledTopics(PIPELINE, UnaryOperator.identity())) {
+      topics.takePartitionOffline();
+      topics.appendForEveryAggregate();
+      PIPELINE.awaitStatus("last_publish_error ~ 'partition has no leader'");
+      topics.appendForEveryAggregate();
+
+      topics.requireAllButStalledPartition();
+
+      topics.bringPartitionBack();
+      topics.requireAllInOrder();
+    }
+  }
+
+  @Test
+  void should_keep_the_order_when_an_smt_changes_the_key_and_so_the_partition() throws Exception {
+    try (PolledTopics topics =
+        new PolledTopics(
+            PIPELINE,
+            polling ->
+                polling
+                    .with("transforms", "key")
+                    .with(
+                        "transforms.key.type", "org.apache.kafka.connect.transforms.HoistField$Key")
+                    .with("transforms.key.field", "id"))) {
+      assertThat(topics.stalledAggregates())
+          .as("aggregates of the stalled partition whose ID belongs to another one")
+          .anyMatch(id -> !topics.isKeyOfStalledPartition(id));
+      topics.takePartitionOffline();
+      topics.appendForEveryAggregate();
+      // The mispredicted records stall in the producer, and the next task holds the whole topic.
+      PIPELINE.awaitStatus("last_publish_error ~ 'Cannot send to topic.*partition has no leader'");
+      topics.appendForEveryAggregate();
+
+      topics.requireHealthyTopic();
+
+      topics.bringPartitionBack();
+      topics.appendForEveryAggregate();
+      topics.requireAllInOrder();
+    }
+  }
+
+  /** A task reads only while a further batch fits beside the events in flight. */
+  @Test
+  void should_poll_up_to_its_limit_in_flight_when_only_the_worker_cannot_reach_a_leader()
+      throws Exception {
+    TcpProxy proxy = PIPELINE.stack().brokerProxy();
+    try (PolledTopics topics =
+        new PolledTopics(
+            PIPELINE, polling -> polling.with("batch.size", "10").with("batches.in.flight", "4"))) {
+      assertThat(proxy.cut()).isPositive();
+      topics.appendForStalledPartition(30);
+      PIPELINE.awaitStatus("last_publish_error ~ 'has not acknowledged a record'");
+      topics.appendForHealthyPartitions();
+
+      topics.requireAllButStalledPartition();
+
+      topics.appendForStalledPartition(10);
+      topics.appendForHealthyPartitions();
+      assertThat(Wait.until(Duration.ofSeconds(5), topics::isHealthyTopicPublished)).isFalse();
+
+      proxy.restore();
+      topics.requireAllInOrder();
+    } finally {
+      proxy.restore();
     }
   }
 
