@@ -26,6 +26,7 @@ final class Brokers implements AutoCloseable {
   static final int PARTITIONS = 6;
 
   private static final short REPLICAS = 3;
+  private static final String PROTOCOLS = "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT";
 
   private final KafkaBroker first;
   private final Admin admin;
@@ -33,6 +34,13 @@ final class Brokers implements AutoCloseable {
   Brokers(KafkaBroker first) {
     this.first = first;
     this.admin = Admin.create(Map.of("bootstrap.servers", first.bootstrapServers()));
+  }
+
+  /** Three brokers, of which the workers reach the first through a proxy. */
+  static EmbeddedStackBuilder withProxy(EmbeddedStackBuilder stack) {
+    return withAcls(stack)
+        .workersBehindProxies()
+        .brokerSetting("listener.security.protocol.map", PROTOCOLS + ",DETOUR:PLAINTEXT");
   }
 
   /**
@@ -46,8 +54,7 @@ final class Brokers implements AutoCloseable {
     return Acls.enable(stack)
         .brokers(REPLICAS)
         .brokerSetting("super.users", "User:broker")
-        .brokerSetting(
-            "listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT")
+        .brokerSetting("listener.security.protocol.map", PROTOCOLS)
         .brokerSetting("sasl.mechanism.controller.protocol", "PLAIN")
         .brokerSetting("listener.name.controller.sasl.enabled.mechanisms", "PLAIN")
         .brokerSetting("listener.name.controller.plain.sasl.jaas.config", login);
@@ -100,7 +107,10 @@ final class Brokers implements AutoCloseable {
   void repair() throws Exception {
     all().stream().filter(broker -> !broker.alive()).forEach(KafkaBroker::start);
     Acls.allowAll(admin);
-    awaitInSyncReplicas(REPLICAS);
+    Wait.require(
+        "all replicas to be in sync",
+        GENEROUS,
+        () -> partitions().allMatch(each -> each.isr().size() == each.replicas().size()));
   }
 
   @Override

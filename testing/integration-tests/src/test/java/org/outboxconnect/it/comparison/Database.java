@@ -79,6 +79,11 @@ final class Database implements AutoCloseable {
     return service;
   }
 
+  /** A further connection of the superuser, with auto-commit. */
+  Connection superuser() throws SQLException {
+    return server.dataSource(name).getConnection();
+  }
+
   /** Runs the packaged outboxctl as the superuser, and requires it to succeed. */
   void outboxctl(String arguments) throws IOException, InterruptedException {
     String url =

@@ -15,7 +15,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.acl.AclOperation;
 import org.assertj.core.api.SoftAssertions;
 import org.outboxconnect.it.cdc.Acls;
-import org.outboxconnect.it.failure.Aggregate;
 import org.outboxconnect.stack.kafka.KafkaBroker;
 import org.outboxconnect.stack.process.Wait;
 
@@ -29,6 +28,11 @@ final class KafkaFaults {
     @Override
     public String title() {
       return "One topic has `min.insync.replicas=3`, and a broker stops for 45 s";
+    }
+
+    @Override
+    public HealthyPartitions healthyPartitions() {
+      return HealthyPartitions.NONE;
     }
 
     @Override
@@ -81,6 +85,11 @@ final class KafkaFaults {
     @Override
     public String title() {
       return "The ACLs of all event and heartbeat topics are missing for 35 s";
+    }
+
+    @Override
+    public HealthyPartitions healthyPartitions() {
+      return HealthyPartitions.NONE;
     }
 
     @Override
@@ -144,14 +153,18 @@ final class KafkaFaults {
     }
 
     @Override
+    public HealthyPartitions healthyPartitions() {
+      return HealthyPartitions.OTHERS;
+    }
+
+    @Override
     public Map<String, String> affectedTopicSettings() {
       return Map.of(LIMIT, "500000");
     }
 
     @Override
     public void strike(Trial trial) throws Exception {
-      String payload = "\"%s\"".formatted("x".repeat(600_000));
-      oversized = trial.service().write(new Aggregate(Service.AFFECTED, "a"), payload);
+      oversized = trial.service().write(Service.STRUCK, Service.payloadOf(600_000));
       Wait.require(
           "both sides to refuse the event",
           GENEROUS,
@@ -186,6 +199,11 @@ final class KafkaFaults {
     @Override
     public String title() {
       return "A topic is deleted";
+    }
+
+    @Override
+    public HealthyPartitions healthyPartitions() {
+      return HealthyPartitions.NONE;
     }
 
     @Override

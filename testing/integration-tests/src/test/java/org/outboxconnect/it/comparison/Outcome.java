@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.outboxconnect.it.comparison.Situation.HealthyPartitions;
 import org.outboxconnect.it.failure.Checker;
 import org.outboxconnect.it.failure.Difference;
 import org.outboxconnect.it.failure.Ledger;
@@ -21,6 +22,8 @@ import org.outboxconnect.it.failure.Written;
  * @param withheld events that the operator has given up
  * @param healthyDelay the longest time from commit to consumer on the healthy topic; an event that
  *     has never arrived has none
+ * @param healthyPartitionsDelay the same on the healthy partitions of the affected topic; empty if
+ *     it has none
  * @param resumedAfter the longest wait of any event after the fault and the operator's last command
  * @param disorder what is wrong with the first deliveries, apart from missing ones
  */
@@ -28,21 +31,28 @@ record Outcome(
     long lost,
     int withheld,
     Duration healthyDelay,
+    Optional<Duration> healthyPartitionsDelay,
     List<String> commands,
     Duration resumedAfter,
     Optional<Difference> disorder) {
 
   /** Compares the ledger with a side's arrivals, for a fault between two times. */
-  static Outcome of(Side side, Service service, Instant start, Instant end) {
+  static Outcome of(
+      Side side, Service service, HealthyPartitions partitions, Instant start, Instant end) {
     Set<UUID> givenUp = side.operator().givenUp();
     List<Service.Commit> commits = service.commits();
     List<Service.Commit> delivered = commits.stream().filter(side::hasDelivered).toList();
     List<Service.Commit> healthy =
         delivered.stream().filter(c -> c.aggregate().type().equals(Service.HEALTHY)).toList();
+    List<Service.Commit> ofHealthyPartitions =
+        delivered.stream().filter(c -> partitions.include(c.aggregate())).toList();
     return new Outcome(
         commits.stream().filter(c -> !delivered.contains(c) && !givenUp.contains(c.id())).count(),
         givenUp.size(),
         longestWait(side, healthy, start),
+        partitions == HealthyPartitions.NONE
+            ? Optional.empty()
+            : Optional.of(longestWait(side, ofHealthyPartitions, start)),
         side.operator().commands(),
         longestWait(side, delivered, side.operator().lastCommandOr(end)),
         disorder(side, delivered, service.inDoubt()));

@@ -1,5 +1,6 @@
 package org.outboxconnect.it.comparison;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -10,8 +11,8 @@ record Result(String title, Outcome ours, Outcome debezium) {
 
   private static final String HEADER =
       """
-      | Situation | Lost events: ours | Debezium | Longest delay of the healthy topic: ours | Debezium | Commands: ours | Debezium |
-      |---|--:|--:|--:|--:|--:|--:|
+      | Situation | Lost events: ours | Debezium | Longest delay of the healthy topic: ours | Debezium | Of the affected topic's healthy partitions: ours | Debezium | Commands: ours | Debezium |
+      |---|--:|--:|--:|--:|--:|--:|--:|--:|
       """;
 
   /** A Markdown table. */
@@ -21,7 +22,11 @@ record Result(String title, Outcome ours, Outcome debezium) {
 
   private String row() {
     Stream<Function<Outcome, String>> columns =
-        Stream.of(Result::lost, Result::delay, side -> Integer.toString(side.commands().size()));
+        Stream.of(
+            Result::lost,
+            side -> delay(side.healthyDelay()),
+            side -> side.healthyPartitionsDelay().map(Result::delay).orElse("n/a"),
+            side -> Integer.toString(side.commands().size()));
     return columns
         .flatMap(column -> Stream.of(ours, debezium).map(column))
         .collect(Collectors.joining(" | ", "| " + title + " | ", " |\n"));
@@ -31,8 +36,8 @@ record Result(String title, Outcome ours, Outcome debezium) {
     return side.lost() + (side.withheld() == 0 ? "" : " (%d withheld)".formatted(side.withheld()));
   }
 
-  private static String delay(Outcome side) {
-    long millis = side.healthyDelay().toMillis();
+  private static String delay(Duration delay) {
+    long millis = delay.toMillis();
     return millis < 1_000 ? "< 1 s" : Math.round(millis / 1_000.0) + " s";
   }
 }

@@ -4,6 +4,8 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.outboxconnect.stack.EmbeddedStack;
+import org.outboxconnect.stack.EmbeddedStackBuilder;
+import org.outboxconnect.stack.net.TcpProxy;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /**
@@ -19,8 +21,8 @@ final class Servers implements AutoCloseable {
   private Workers debezium;
 
   /** After a failure, {@link #close()} ends the servers that have started. */
-  void start() throws Exception {
-    stack = own(Brokers.withAcls(EmbeddedStack.builder()).withoutConnect().start());
+  void start(EmbeddedStackBuilder plan) throws Exception {
+    stack = own(plan.withoutConnect().start());
     brokers = own(new Brokers(stack.broker()));
     Path smt = UserSmt.pluginFolder(stack.workFolder().folder("user-smt"));
     ours = own(new Workers("ours"));
@@ -40,6 +42,11 @@ final class Servers implements AutoCloseable {
 
   Brokers brokers() {
     return brokers;
+  }
+
+  /** Between the workers of both sides and the first broker; see {@link Brokers#withProxy}. */
+  TcpProxy brokerProxy() {
+    return stack.brokerProxy();
   }
 
   Workers ourWorkers() {

@@ -23,11 +23,14 @@ final class Service implements AutoCloseable {
   static final String AFFECTED = "affected";
   static final String HEALTHY = "healthy";
 
-  /** In the order in which they take turns. */
+  /** In the order in which they take turns. Kafka assigns the three IDs to different partitions. */
   static final List<Aggregate> AGGREGATES =
-      Stream.of("a", "b", "c")
+      Stream.of("a", "b", "d")
           .flatMap(id -> Stream.of(new Aggregate(AFFECTED, id), new Aggregate(HEALTHY, id)))
           .toList();
+
+  /** The aggregate that a fault of one partition or one event strikes. */
+  static final Aggregate STRUCK = AGGREGATES.get(0);
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
   private static final String OURS = "SELECT outbox_write(?, ?, 'Happened', ?::jsonb, id => ?)";
@@ -84,6 +87,11 @@ final class Service implements AutoCloseable {
     commits.add(new Commit(id, aggregate, Instant.now()));
     inDoubt.remove(id);
     return id;
+  }
+
+  /** A JSON string of this many bytes. */
+  static String payloadOf(int bytes) {
+    return "\"%s\"".formatted("x".repeat(bytes - 2));
   }
 
   private void execute(String sql, Object... arguments) throws SQLException {

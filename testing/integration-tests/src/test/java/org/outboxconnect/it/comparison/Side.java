@@ -28,8 +28,8 @@ final class Side implements AutoCloseable {
     this.operator = new Operator(name());
   }
 
-  /** Creates the topics and the connector, and starts the consumers. */
-  void start(Servers servers, Situation situation) throws Exception {
+  /** Creates the topics, and prepares the connector's configuration. */
+  void prepare(Servers servers, Situation situation) throws Exception {
     Brokers brokers = servers.brokers();
     brokers.createTopic(affectedTopic(), Brokers.PARTITIONS, situation.affectedTopicSettings());
     brokers.createTopic(topic(Service.HEALTHY), Brokers.PARTITIONS, Map.of());
@@ -43,6 +43,10 @@ final class Side implements AutoCloseable {
                 .with("database.dbname", database)
                 .secretsFolder(workers.cluster().secretsFolder()),
             servers.folder(name()));
+  }
+
+  /** Creates the connector, and starts the consumers. */
+  void start(Brokers brokers) {
     rest().create(connector);
     parts.push(() -> rest().delete(name()));
     for (String type : List.of(Service.AFFECTED, Service.HEALTHY)) {
@@ -57,6 +61,11 @@ final class Side implements AutoCloseable {
   /** The connector's name, which is also its topic prefix. */
   String name() {
     return workers.group() + "-" + database;
+  }
+
+  /** Changes a setting of the connector, before it is created. */
+  void configure(String key, String value) {
+    connector = connector.with(key, value);
   }
 
   ConnectorFile connector() {
@@ -81,6 +90,10 @@ final class Side implements AutoCloseable {
 
   String affectedTopic() {
     return topic(Service.AFFECTED);
+  }
+
+  String slot() {
+    return connector.value("slot.name");
   }
 
   String heartbeatTopic() {

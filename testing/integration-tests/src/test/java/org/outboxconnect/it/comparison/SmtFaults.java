@@ -3,14 +3,15 @@ package org.outboxconnect.it.comparison;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.it.cdc.CdcPipeline.GENEROUS;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.outboxconnect.it.failure.Aggregate;
 import org.outboxconnect.stack.connect.ConnectorFile;
 import org.outboxconnect.stack.process.Wait;
 
@@ -20,7 +21,7 @@ final class SmtFaults {
   private SmtFaults() {}
 
   /** Adds {@link UserSmt} to the end of both chains. */
-  private abstract static class WithUserSmt implements Situation {
+  abstract static class WithUserSmt implements Situation {
 
     final List<Path> folders = new ArrayList<>();
 
@@ -31,6 +32,22 @@ final class SmtFaults {
           .with("transforms", connector.value("transforms") + ",user")
           .with("transforms.user.type", UserSmt.class.getName())
           .with("transforms.user.folder", folder.toString());
+    }
+
+    @Override
+    public HealthyPartitions healthyPartitions() {
+      return HealthyPartitions.NONE;
+    }
+
+    /** Lets the SMT's service be down for this long. */
+    void stopService(Trial trial, Duration length) throws IOException, SQLException {
+      for (Path folder : folders) {
+        Files.createFile(folder.resolve(UserSmt.OUTAGE));
+      }
+      trial.letFaultLast(length);
+      for (Path folder : folders) {
+        Files.delete(folder.resolve(UserSmt.OUTAGE));
+      }
     }
 
     @Override
@@ -48,13 +65,28 @@ final class SmtFaults {
 
     @Override
     public void strike(Trial trial) throws Exception {
-      for (Path folder : folders) {
-        Files.createFile(folder.resolve(UserSmt.OUTAGE));
-      }
-      trial.letFaultLast(Duration.ofSeconds(10));
-      for (Path folder : folders) {
-        Files.delete(folder.resolve(UserSmt.OUTAGE));
-      }
+      stopService(trial, Duration.ofSeconds(10));
+    }
+  }
+
+  /** The outage fails the running task, and then every task that starts. */
+  static final class FailedLogin extends WithUserSmt {
+
+    @Override
+    public String title() {
+      return "An SMT logs in during `configure()`, and its service is down for 45 s";
+    }
+
+    @Override
+    public ConnectorFile configure(ConnectorFile connector, Path folder) {
+      return super.configure(connector, folder).with("transforms.user.logs.in", "true");
+    }
+
+    @Override
+    public void strike(Trial trial) throws Exception {
+      stopService(trial, Duration.ofSeconds(45));
+      assertThat(trial.servers().folder(trial.ours().name()).resolve(UserSmt.LOGIN_FAILED))
+          .exists();
     }
   }
 
@@ -69,6 +101,11 @@ final class SmtFaults {
     }
 
     @Override
+    public HealthyPartitions healthyPartitions() {
+      return HealthyPartitions.OTHERS;
+    }
+
+    @Override
     public ConnectorFile configure(ConnectorFile connector, Path folder) {
       return super.configure(connector, folder).with("errors.retry.timeout", "60000");
     }
@@ -76,7 +113,7 @@ final class SmtFaults {
     @Override
     public void strike(Trial trial) throws Exception {
       String payload = "{\"%s\": true}".formatted(UserSmt.POISON);
-      poisoned = trial.service().write(new Aggregate(Service.AFFECTED, "a"), payload);
+      poisoned = trial.service().write(Service.STRUCK, payload);
     }
 
     @Override

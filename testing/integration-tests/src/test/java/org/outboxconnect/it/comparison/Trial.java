@@ -42,7 +42,7 @@ final class Trial implements AutoCloseable {
   }
 
   Result run() throws Exception {
-    log(situation.title());
+    log(situation.getClass().getSimpleName());
     start();
     Instant start = Instant.now();
     log("Both sides are delivering");
@@ -54,8 +54,8 @@ final class Trial implements AutoCloseable {
     situation.verify(this);
     return new Result(
         situation.title(),
-        Outcome.of(ours, service, start, end),
-        Outcome.of(debezium, service, start, end));
+        Outcome.of(ours, service, situation.healthyPartitions(), start, end),
+        Outcome.of(debezium, service, situation.healthyPartitions(), start, end));
   }
 
   private void start() throws Exception {
@@ -63,8 +63,12 @@ final class Trial implements AutoCloseable {
     parts.push(database);
     parts.push(servers::repair);
     for (Side side : sides()) {
+      side.prepare(servers, situation);
+    }
+    situation.prepare(this);
+    for (Side side : sides()) {
       parts.push(side);
-      side.start(servers, situation);
+      side.start(servers.brokers());
     }
     database.await("count(*) = 2 FROM pg_stat_replication WHERE state = 'streaming'");
     Instant now = Instant.now();
@@ -76,6 +80,12 @@ final class Trial implements AutoCloseable {
           GENEROUS,
           () -> hasCaughtUp(side, now) && side.hasStoredOffset());
     }
+  }
+
+  /** Closes a resource at the end of the trial, before those that were started earlier. */
+  <T extends AutoCloseable> T own(T part) {
+    parts.push(part);
+    return part;
   }
 
   /** Operators begin when the fault has ended, unless a situation calls them earlier. */
@@ -106,10 +116,7 @@ final class Trial implements AutoCloseable {
   }
 
   private boolean hasCaughtUp(Side side, Instant time) {
-    Set<Aggregate> delivered =
-        deliveredSince(side, side.operator().lastCommandOr(time)).stream()
-            .map(Service.Commit::aggregate)
-            .collect(Collectors.toSet());
+    Set<Aggregate> delivered = aggregatesDeliveredSince(side, side.operator().lastCommandOr(time));
     return delivered.containsAll(Service.AGGREGATES) && !side.operator().isBusy();
   }
 
@@ -131,13 +138,21 @@ final class Trial implements AutoCloseable {
         .toList();
   }
 
+  /** The aggregates of these events. */
+  Set<Aggregate> aggregatesDeliveredSince(Side side, Instant time) {
+    return deliveredSince(side, time).stream()
+        .map(Service.Commit::aggregate)
+        .collect(Collectors.toSet());
+  }
+
   /** Waits for the stated length of a fault, and logs the state at its end. */
   void letFaultLast(Duration length) throws SQLException {
     Wait.until(length, () -> false);
     log(describe());
   }
 
-  private String describe() throws SQLException {
+  /** The state of both sides, for the log. */
+  String describe() throws SQLException {
     StringBuilder text = new StringBuilder();
     for (Side side : sides()) {
       ConnectorStatus status = side.rest().status(side.name());

@@ -18,12 +18,14 @@ import org.apache.kafka.connect.transforms.Transformation;
 
 /**
  * A user's SMT that calls a service for the events of the affected topic. The service is down while
- * a file exists, and it never answers for a poisoned event. Each failure leaves a file as proof.
+ * a file exists, and it never answers for a poisoned event. With {@code logs.in=true}, it also
+ * needs the service to start. Each failure leaves a file as proof.
  */
 public final class UserSmt<R extends ConnectRecord<R>> implements Transformation<R> {
 
   static final String OUTAGE = "outage";
   static final String THROWN = "thrown";
+  static final String LOGIN_FAILED = "login-failed";
   static final String POISON = "poison";
 
   private Path folder;
@@ -31,23 +33,32 @@ public final class UserSmt<R extends ConnectRecord<R>> implements Transformation
   @Override
   public void configure(Map<String, ?> settings) {
     folder = Path.of(String.valueOf(settings.get("folder")));
+    if ("true".equals(settings.get("logs.in"))) {
+      requireService(LOGIN_FAILED);
+    }
   }
 
   @Override
   public R apply(R record) {
     if (!record.topic().contains(Service.AFFECTED)) {
       return record;
-    } else if (Files.exists(folder.resolve(OUTAGE))) {
-      throw noted(new UncheckedIOException(new ConnectException("The service is down")));
-    } else if (String.valueOf(record.value()).contains(POISON)) {
-      throw noted(new RetriableException("The service has not answered"));
+    }
+    requireService(THROWN);
+    if (String.valueOf(record.value()).contains(POISON)) {
+      throw noted(THROWN, new RetriableException("The service has not answered"));
     }
     return record;
   }
 
-  private RuntimeException noted(RuntimeException failure) {
+  private void requireService(String proof) {
+    if (Files.exists(folder.resolve(OUTAGE))) {
+      throw noted(proof, new UncheckedIOException(new ConnectException("The service is down")));
+    }
+  }
+
+  private RuntimeException noted(String proof, RuntimeException failure) {
     try {
-      Files.writeString(folder.resolve(THROWN), failure.toString());
+      Files.writeString(folder.resolve(proof), failure.toString());
     } catch (IOException e) {
       failure.addSuppressed(e);
     }

@@ -8,9 +8,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.outboxconnect.stack.connect.ConnectWorker;
+import org.outboxconnect.stack.connect.ConnectorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-/** The situations in which the worker with the task is lost, while a second one is in the group. */
+/** The situations in which a worker is lost, while a second one is in the group. */
 final class WorkerFaults {
 
   private WorkerFaults() {}
@@ -53,6 +54,64 @@ final class WorkerFaults {
     @Override
     public void verify(Trial trial) {
       requireTakeover(trial);
+    }
+  }
+
+  /**
+   * An SMT fails the task just after the kill. Ours then requests a restart from a Connector object
+   * that no worker runs, until Connect assigns it again.
+   */
+  static final class KilledConnectorWorker extends SmtFaults.WithUserSmt {
+
+    private static final String STOPPED_CONNECTOR =
+        "{\"name\": \"%s\", \"config\": %s, \"initial_state\": \"STOPPED\"}";
+
+    private final List<String> killed = new ArrayList<>();
+
+    @Override
+    public String title() {
+      return "The worker with the Connector object is killed, and an SMT on the task's worker throws for 10 s";
+    }
+
+    /**
+     * Connect balances connectors and tasks separately, and prefers the same worker for both. A
+     * connector without tasks occupies that worker, so the next connector goes to the other one.
+     */
+    @Override
+    public void prepare(Trial trial) {
+      for (Side side : trial.sides()) {
+        String name = side.name() + "-placeholder";
+        side.workers().addWorker();
+        side.rest()
+            .create(STOPPED_CONNECTOR.formatted(name, side.connector().named(name).configJson()));
+        trial.own(() -> side.rest().delete(name));
+        Wait.require(name, GENEROUS, () -> side.rest().status(name).state().equals("STOPPED"));
+      }
+    }
+
+    @Override
+    public void strike(Trial trial) throws Exception {
+      for (Side side : trial.sides()) {
+        ConnectorStatus status = side.rest().status(side.name());
+        assertThat(status.workerId()).isNotEqualTo(status.tasks().get(0).workerId());
+        killed.add(status.workerId());
+      }
+      trial.sides().stream()
+          .flatMap(side -> side.workers().cluster().workers().stream())
+          .filter(worker -> killed.contains(worker.id()))
+          .forEach(ConnectWorker::kill);
+      stopService(trial, Duration.ofSeconds(10));
+    }
+
+    @Override
+    public void verify(Trial trial) {
+      super.verify(trial);
+      Wait.require(
+          "the other workers to run the Connector objects",
+          GENEROUS,
+          () ->
+              trial.sides().stream()
+                  .noneMatch(side -> killed.contains(side.rest().status(side.name()).workerId())));
     }
   }
 

@@ -37,7 +37,7 @@ final class Workers implements AutoCloseable {
           .workerSetting(store + ".storage.topic", group + "-" + store)
           .workerSetting(store + ".storage.replication.factor", "3");
     }
-    cluster = builder.start(folder, stack.broker().bootstrapServers());
+    cluster = builder.start(folder, stack.workersBootstrapServers());
   }
 
   String group() {
