@@ -195,6 +195,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "io.debezium.service..",
                           "io.debezium.spi.schema",
                           "javax.management", // a task reads its producer's metrics
+                          "javax.net", // it closes the sockets of a Debezium that cannot stop
                           "org.outboxconnect.smt",
                           "org.outboxconnect.smt.internal.row", // the task applies the rules
                           "org.outboxconnect.internal.standby",
