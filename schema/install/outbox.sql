@@ -404,7 +404,7 @@ COMMENT ON COLUMN outbox_held.state IS
 COMMENT ON COLUMN outbox_held.reason IS
   'For a parked event, the violated rule or the class of the error. It contains no event data.';
 COMMENT ON COLUMN outbox_held.is_refused IS
-  'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
+  'It has failed a task, in Kafka, an SMT or a converter. The mark stays when an operator releases the event.';
 COMMENT ON COLUMN outbox_held.holds_topic IS
   'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
 COMMENT ON COLUMN outbox_held.column_texts IS
@@ -6131,7 +6131,8 @@ DECLARE
 BEGIN
   UPDATE outbox_home.outbox_held AS held
   SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
-      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(),
+      is_refused = CASE outcome WHEN 'refused' THEN true WHEN 'parked' THEN false ELSE is_refused END,
       first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
       holds_topic = CASE WHEN outcome <> 'refused' THEN false
         WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed
@@ -6279,6 +6280,21 @@ COMMENT ON FUNCTION outbox_cdc_parked_event(text, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT place FROM outbox_home.outbox_held
+  WHERE slot_name = slot AND place BETWEEN first_place AND last_place AND is_refused AND state <> 'parked'
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_retried(text, bigint, bigint) IS
+  'Private: the places of the held events that have failed a task, and that an operator has released since.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6358,7 +6374,7 @@ AS $function$
 BEGIN
   -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
   UPDATE outbox_home.outbox_held AS held
-  SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false, column_texts = ARRAY(
+  SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false, column_texts = ARRAY(
     SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
                               WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
     FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
@@ -6520,7 +6536,7 @@ BEGIN
     SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
-      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
       RETURNING event_id)
     SELECT ARRAY(TABLE released) INTO resolved;
@@ -7123,6 +7139,7 @@ AS $function$
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
+    ('function', 'outbox_cdc_retried', 'text, bigint, bigint'),
     ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
     ('function', 'outbox_cdc_settle_copies', 'text, integer'),
     ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),

@@ -1,4 +1,4 @@
--- A discarded event stays discarded when the slot repeats it.
+-- A discarded event stays discarded when the slot repeats it, and a retried event keeps the mark that it has failed a task.
 --
 -- Run it in one transaction, in the schema of V1. It does not block writers.
 
@@ -11,6 +11,9 @@ CREATE TABLE outbox_held_discards (
 
 COMMENT ON TABLE outbox_held_discards IS
   'Private: the discarded events that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
+
+COMMENT ON COLUMN outbox_held.is_refused IS
+  'It has failed a task, in Kafka, an SMT or a converter. The mark stays when an operator releases the event.';
 
 -- scripts/migration writes the lines from here to the next such comment.
 DO $schema$
@@ -72,6 +75,49 @@ $function$;
 
 COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
   'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot, and forgets the discards that the slot has passed.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_cdc_held_outcomes(slot text, places bigint[], outcomes text[], topics text[], reasons text[]) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+DECLARE
+  sent record;
+BEGIN
+  UPDATE outbox_home.outbox_held AS held
+  SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(),
+      is_refused = CASE outcome WHEN 'refused' THEN true WHEN 'parked' THEN false ELSE is_refused END,
+      first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
+      holds_topic = CASE WHEN outcome <> 'refused' THEN false
+        WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed
+        ELSE EXISTS (
+        SELECT FROM outbox_home.outbox_held AS other
+        WHERE other.slot_name = slot AND other.state = 'parked' AND other.is_refused AND other.topic = given.topic
+          AND other.last_at > now() - interval '10 minutes') END
+  FROM unnest(places, outcomes, topics, reasons) AS given (place, outcome, topic, reason)
+  WHERE outcome <> 'delivered' AND (held.slot_name, held.place) = (slot, given.place);
+
+  FOR sent IN
+    WITH deleted AS (
+      DELETE FROM outbox_home.outbox_held
+      WHERE slot_name = slot AND place = ANY (ARRAY(SELECT place FROM unnest(places, outcomes) AS given (place, outcome) WHERE outcome = 'delivered'))
+      RETURNING outbox_table, event_id)
+    SELECT outbox_table, array_agg(event_id) AS ids FROM deleted GROUP BY outbox_table
+  LOOP
+    -- The triggers of any other table would run with this function's privileges.
+    IF outbox_home.outbox_entry(sent.outbox_table) IS DISTINCT FROM NULL AND outbox_home.outbox_is_owned(sent.outbox_table) THEN
+      EXECUTE format('UPDATE %s SET published_at = now() WHERE id = ANY ($1) AND num_nulls(published_at) = 1', sent.outbox_table) USING sent.ids;
+    END IF;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_outcomes(text, bigint[], text[], text[], text[]) IS
+  'Private: deletes the held events that Kafka has acknowledged and marks their retained rows, and records why others stay.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -138,6 +184,56 @@ COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT place FROM outbox_home.outbox_held
+  WHERE slot_name = slot AND place BETWEEN first_place AND last_place AND is_refused AND state <> 'parked'
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_retried(text, bigint, bigint) IS
+  'Private: the places of the held events that have failed a task, and that an operator has released since.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
+  new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $function$
+BEGIN
+  -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
+  UPDATE outbox_home.outbox_held AS held
+  SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false, column_texts = ARRAY(
+    SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
+                              WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
+    FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+  FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
+    AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
+  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  EXECUTE format(
+    'UPDATE %s AS event SET
+       aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
+       event_type = coalesce(given.event_type, event.event_type), payload = coalesce(given.payload, event.payload), headers = coalesce(given.headers, event.headers)
+     FROM unnest($1, $2, $3, $4, $5, $6) AS given (id, aggregate_type, aggregate_id, event_type, payload, headers)
+     WHERE event.id = given.id AND num_nulls(published_at) = 1', outbox)
+  USING event_ids, new_types, new_ids, new_event_types, new_payloads, new_headers;
+  PERFORM outbox_home.outbox_resume_repaired(outbox, event_ids, is_last);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]) IS
+  'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 CREATE OR REPLACE FUNCTION outbox_discard_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -190,7 +286,7 @@ BEGIN
     SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
-      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
       RETURNING event_id)
     SELECT ARRAY(TABLE released) INTO resolved;
@@ -293,6 +389,7 @@ AS $function$
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
+    ('function', 'outbox_cdc_retried', 'text, bigint, bigint'),
     ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
     ('function', 'outbox_cdc_settle_copies', 'text, integer'),
     ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),
@@ -589,7 +686,7 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_cdc_discarded, outbox_held_discards}';
+  new_names CONSTANT name[] := '{outbox_cdc_discarded, outbox_cdc_retried, outbox_held_discards}';
   ambiguous text;
 BEGIN
   SET LOCAL search_path = pg_catalog, pg_temp;
@@ -616,8 +713,8 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_cdc_discarded, outbox_held_discards}';
-  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_cdc_discarded"]}';
+  new_names CONSTANT name[] := '{outbox_cdc_discarded, outbox_cdc_retried, outbox_held_discards}';
+  routines_by_role CONSTANT jsonb := '{"relay": ["outbox_cdc_discarded", "outbox_cdc_retried"]}';
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{
     "relay": "outbox_cdc_delivered", "poller": "outbox_polling_register",

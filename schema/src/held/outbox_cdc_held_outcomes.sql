@@ -9,7 +9,8 @@ DECLARE
 BEGIN
   UPDATE outbox_home.outbox_held AS held
   SET state = CASE outcome WHEN 'refused' THEN 'parked' ELSE outcome END, topic = given.topic, reason = given.reason,
-      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(), is_refused = outcome = 'refused',
+      attempts = attempts + (outcome IN ('parked', 'refused'))::integer, last_at = now(),
+      is_refused = CASE outcome WHEN 'refused' THEN true WHEN 'parked' THEN false ELSE is_refused END,
       first_at = CASE WHEN attempts = 0 THEN now() ELSE first_at END,
       holds_topic = CASE WHEN outcome <> 'refused' THEN false
         WHEN held.state = 'parked' THEN held.holds_topic -- an automatic retry has failed

@@ -10,7 +10,7 @@ AS $function$
 BEGIN
   -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
   UPDATE outbox_home.outbox_held AS held
-  SET state = 'queued', reason = NULL, attempts = 0, is_refused = false, holds_topic = false, column_texts = ARRAY(
+  SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false, column_texts = ARRAY(
     SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
                               WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
     FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)

@@ -48,7 +48,7 @@ COMMENT ON COLUMN outbox_held.state IS
 COMMENT ON COLUMN outbox_held.reason IS
   'For a parked event, the violated rule or the class of the error. It contains no event data.';
 COMMENT ON COLUMN outbox_held.is_refused IS
-  'Kafka refused it although the relay had predicted otherwise, which cost a task restart.';
+  'It has failed a task, in Kafka, an SMT or a converter. The mark stays when an operator releases the event.';
 COMMENT ON COLUMN outbox_held.holds_topic IS
   'It was the second such event of its topic within ten minutes, so the topic waits while it is parked.';
 COMMENT ON COLUMN outbox_held.column_texts IS

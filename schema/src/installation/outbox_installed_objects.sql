@@ -85,6 +85,7 @@ AS $function$
     ('function', 'outbox_cdc_probe', 'text, regclass'),
     ('function', 'outbox_cdc_probe_lost', 'text, regclass, text'),
     ('function', 'outbox_cdc_register', 'text, text, boolean, boolean'),
+    ('function', 'outbox_cdc_retried', 'text, bigint, bigint'),
     ('function', 'outbox_cdc_secured', 'text, pg_lsn, timestamp with time zone, boolean'),
     ('function', 'outbox_cdc_settle_copies', 'text, integer'),
     ('function', 'outbox_cdc_spill', 'text, bigint[], text[], bigint[], bigint[], bigint[], integer[], bytea[], bytea[]'),

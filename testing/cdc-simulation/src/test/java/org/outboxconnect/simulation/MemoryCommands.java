@@ -20,7 +20,7 @@ record MemoryCommands(MemoryServer server) {
   }
 
   void retry(String id) {
-    resolve(id, row -> row.in(HeldState.QUEUED, Tables.Refusal.NONE));
+    resolve(id, row -> row.in(HeldState.QUEUED));
   }
 
   void correctAndRetry(String id) {
@@ -31,7 +31,7 @@ record MemoryCommands(MemoryServer server) {
           texts.set(row.columns().names().indexOf("payload"), Event.Payload.VALID.json);
           return row.withColumns(
                   new HeldStore.Columns(row.columns().names(), row.columns().types(), texts))
-              .in(HeldState.QUEUED, Tables.Refusal.NONE);
+              .in(HeldState.QUEUED);
         });
   }
 

@@ -42,6 +42,15 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   @Override
+  public List<Long> retried(long firstSequence, long lastSequence) throws SQLException {
+    return rows().entrySet().stream()
+        .filter(row -> row.getKey() >= firstSequence && row.getKey() <= lastSequence)
+        .filter(row -> row.getValue().refusal() == Refusal.RETRIED)
+        .map(row -> row.getKey())
+        .toList();
+  }
+
+  @Override
   public Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException {
     if (knownCount >= 0 && isLocked()) {
       return Optional.empty();
@@ -157,7 +166,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     rows()
         .forEach(
             (sequence, row) -> {
-              if (row.refusal() != Refusal.NONE) {
+              if (row.refusal().isCurrent()) {
                 failed.add(
                     new Failed(
                         sequence,
@@ -204,15 +213,14 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
                   updates.forEach(
                       update ->
                           tables.held.computeIfPresent(
-                              update.sequence(),
-                              (same, row) -> row.in(update.reason().state(), Refusal.NONE))));
+                              update.sequence(), (same, row) -> row.in(update.reason().state()))));
     }
   }
 
   @Override
   public void parkRefused(long sequence, String topic, String cause) throws SQLException {
     Refusal refusal =
-        topicsOf(row -> row.refusal() != Refusal.NONE).contains(topic)
+        topicsOf(row -> row.refusal().isCurrent()).contains(topic)
             ? Refusal.HOLDS_TOPIC
             : Refusal.OF_EVENT;
     store.server.update(

@@ -224,6 +224,11 @@ abstract class StoreContractTest {
 
     held.parkRefused(2, "order", "DataException");
     assertThat(held.parked(2)).as("behind an earlier event").isEmpty();
+
+    assertThat(held.retried(1, 3)).isEmpty();
+    retry(event(1, Mode.TRANSIENT).id());
+    assertThat(held.retried(1, 3)).containsExactly(1L);
+    assertThat(held.failed()).extracting(HeldStore.Failed::sequence).doesNotContain(1L);
   }
 
   @Test

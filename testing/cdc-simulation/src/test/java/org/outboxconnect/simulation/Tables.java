@@ -46,7 +46,9 @@ final class Tables {
       return new HeldRow(id, newLsn, aggregate, topic, state, refusal, failure, columns);
     }
 
-    HeldRow in(HeldState newState, Refusal newRefusal) {
+    HeldRow in(HeldState newState) {
+      boolean isRetried = refusal != Refusal.NONE && newState != HeldState.PARKED;
+      Refusal newRefusal = isRetried ? Refusal.RETRIED : Refusal.NONE;
       return new HeldRow(id, lsn, aggregate, topic, newState, newRefusal, Failure.NONE, columns);
     }
 
@@ -72,7 +74,13 @@ final class Tables {
   enum Refusal {
     NONE,
     OF_EVENT,
-    HOLDS_TOPIC
+    HOLDS_TOPIC,
+    /** The event was parked after a refusal, and an operator has released it. */
+    RETRIED;
+
+    boolean isCurrent() {
+      return this == OF_EVENT || this == HOLDS_TOPIC;
+    }
   }
 
   /**

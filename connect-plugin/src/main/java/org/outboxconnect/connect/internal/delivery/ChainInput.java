@@ -20,8 +20,12 @@ final class ChainInput {
   }
 
   /** Call it before Connect passes the record to the SMTs. */
+  @SuppressWarnings("ReferenceEquality") // two records can be equal
   void remember(SourceRecord record) {
-    if (hasForeignSmts) {
+    Taken taken = last;
+    if (taken != null && taken.record == record) {
+      restore(); // Connect takes a record again if it could not create its topic
+    } else if (hasForeignSmts) {
       last = new Taken(record, RecordCopies.of(record));
     }
   }

@@ -166,6 +166,16 @@ public final class Delivery {
     return outside.chain().mayPass(record);
   }
 
+  /** Whether the chain has an SMT that may change or drop an event. */
+  public boolean hasForeignSmts() {
+    return !connector.hasOnlyKnownSmts();
+  }
+
+  /** Notes that the SMTs may have seen this event in an earlier task. */
+  public void noteProbed(SourceRecord record) {
+    probed.add(record);
+  }
+
   /** What the polling relay may send to a topic. */
   public TopicAccess accessTo(String topic) {
     return resumes && mayBeHeld(topic) ? topics.access(topic) : TopicAccess.UNKNOWN;
@@ -251,6 +261,7 @@ public final class Delivery {
       return;
     }
     deliveries.eventAcknowledged(metadata.topic(), metadata.partition());
+    topics.watch(metadata.topic());
     probed.remove(record);
     if (deliveries.hasSkipped()) {
       deliveries.forgetSkipped(inspector.topic(record));

@@ -252,6 +252,13 @@ public final class TopicWatch implements ExistingTopics.Source {
     return known.getOrDefault(topic, unknown()).facts;
   }
 
+  /** Adds a topic to those that {@link #refresh} describes. It does not block. */
+  void watch(String topic) {
+    if (!known.containsKey(topic) && known.size() < MAX_TOPICS) {
+      known.putIfAbsent(topic, unknown());
+    }
+  }
+
   void refresh() {
     if (!known.isEmpty()) {
       var unused = describe(Set.copyOf(known.keySet()));

@@ -142,8 +142,10 @@ class StallsTest implements Ticker, Surroundings.Timers {
     assertThat(faults()).containsExactly(Fault.STALLED, Fault.STALLED);
   }
 
-  @Test
-  void should_restart_before_a_record_expires_in_the_producer() {
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void should_restart_before_a_record_expires_in_the_producer(boolean areAllBrokersReachable) {
+    probe = areAllBrokersReachable ? probe : new CompletableFuture<>();
     link = ProducerLink.register(Map.of("delivery.timeout.ms", "120000"));
     watch = after(RestartRequest.NONE);
     send("t", 1);

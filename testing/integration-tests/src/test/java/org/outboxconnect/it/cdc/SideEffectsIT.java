@@ -84,6 +84,28 @@ class SideEffectsIT {
     }
   }
 
+  @Test
+  void should_park_a_dropped_event_again_after_the_connector_has_lost_its_history()
+      throws Exception {
+    Path outage = Files.createFile(folder.resolve("outage"));
+    write("a", 1, "valid");
+    PIPELINE.rest().create(connector(CDC, "drops-seen-ids"));
+    awaitParked("RetriableException");
+    Files.delete(outage);
+    awaitParked("dropped-after-probe");
+    PIPELINE.rest().stop(CdcPipeline.CONNECTOR);
+    Wait.require(
+        "the task to stop",
+        GENEROUS,
+        () -> PIPELINE.rest().status(CdcPipeline.CONNECTOR).tasks().isEmpty());
+
+    PIPELINE.run("SELECT outbox_release()");
+    assertThat(PIPELINE.texts("SELECT state FROM outbox_held")).containsExactly("queued");
+    PIPELINE.rest().resume(CdcPipeline.CONNECTOR);
+
+    awaitParked("dropped-after-probe");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {CDC, POLLING})
   void should_not_close_what_the_live_chain_shares_with_a_probe(String preset) throws Exception {

@@ -84,6 +84,7 @@ final class Release {
       sendable.ifPresentOrElse(sent::add, () -> waitingAggregates.add(row.aggregate()));
     }
     table.store.update(updates);
+    noteRetried(sent);
     if (page.isEmpty() || page.get(page.size() - 1).isLast()) {
       pass = Pass.AT_LAST_PAGE;
     }
@@ -93,6 +94,18 @@ final class Release {
       endPassIfAtLastPage();
     }
     return sent.stream().map(Sent::record).toList();
+  }
+
+  /** Tells the delivery which events an earlier task may have probed, so that no drop loses one. */
+  private void noteRetried(List<Sent> page) throws SQLException {
+    if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
+      return;
+    }
+    Set<Long> retried =
+        Set.copyOf(table.store.retried(page.get(0).sequence, page.get(page.size() - 1).sequence));
+    page.stream()
+        .filter(sent -> retried.contains(sent.sequence))
+        .forEach(sent -> parking.delivery.noteProbed(sent.record));
   }
 
   /** Between two passes: a parked event that has passed its probe, as a page of its own. */

@@ -165,10 +165,10 @@ public final class PostgresCdcStore implements CdcStore {
         config.slot(),
         session);
     boolean canRetry = database.installationsWith("outbox_cdc_parked_event").contains(installation);
-    boolean remembersDiscards =
+    boolean remembersCommands =
         database.installationsWith("outbox_cdc_discarded").contains(installation);
     return new PostgresHeldStore(
-        database, installation, config.slot(), session, canRetry, remembersDiscards);
+        database, installation, config.slot(), session, canRetry, remembersCommands);
   }
 
   @Override

@@ -21,7 +21,7 @@ record PostgresHeldStore(
     String slot,
     String session,
     boolean canRetry,
-    boolean remembersDiscards)
+    boolean remembersCommands)
     implements HeldStore {
 
   private static final int PAGE_ROWS = 1_024;
@@ -65,7 +65,7 @@ record PostgresHeldStore(
 
   @Override
   public List<Discard> discards(long firstLsn, long lastLsn) throws SQLException {
-    if (!remembersDiscards) {
+    if (!remembersCommands) {
       return List.of();
     }
     return database.query(
@@ -74,6 +74,19 @@ record PostgresHeldStore(
         slot,
         PgOutput.lsnText(firstLsn),
         PgOutput.lsnText(lastLsn));
+  }
+
+  @Override
+  public List<Long> retried(long firstSequence, long lastSequence) throws SQLException {
+    if (!remembersCommands) {
+      return List.of();
+    }
+    return database.query(
+        "SELECT " + installation + ".outbox_cdc_retried(?::text, ?, ?)",
+        row -> row.getLong(1),
+        slot,
+        firstSequence,
+        lastSequence);
   }
 
   @Override

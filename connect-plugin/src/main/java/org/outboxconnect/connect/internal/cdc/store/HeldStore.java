@@ -108,6 +108,12 @@ public interface HeldStore {
   List<Discard> discards(long firstLsn, long lastLsn) throws SQLException;
 
   /**
+   * The sequence numbers in this inclusive range whose events have failed a task, and which an
+   * operator has released since. An older schema remembers none.
+   */
+  List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
+
+  /**
    * Empty if the count is still the known one, or while the table is locked. With a negative count
    * it waits for the lock, because the caller does not know yet which topics are held.
    */

@@ -57,7 +57,7 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
         && !mayRefuseBatch().isEmpty()) {
       return restartWithSmallerBatches();
     } else if (stall.steadySeconds() < CONFIRMED_SECONDS) {
-      return Verdict.CONTINUE;
+      return isAboutToExpire() ? restartBeforeExpiry() : Verdict.CONTINUE;
     } else if (!unavailable.isEmpty()) {
       return holdPartitions(unavailable);
     } else if (awaited != null && canHold(awaited)) {
@@ -69,11 +69,7 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
           "Topic [%s] was recreated with fewer partitions. The task restarts, because its producer would keep waiting for a partition that no longer exists."
               .formatted(shrunk.get()));
     } else if (isAboutToExpire()) {
-      return Verdict.restartNow(
-          Action.RETRY,
-          history,
-          "A record for topic [%s] would soon expire in the producer, and later events could then overtake it, so the task restarts. [Hint: do not lower the producer's delivery.timeout.ms]"
-              .formatted(stall.oldest().topic()));
+      return restartBeforeExpiry();
     } else if (stall.steadySeconds() < STALL_SECONDS) {
       return Verdict.CONTINUE;
     }
@@ -140,6 +136,14 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     long halfMillis = stall.producer().deliveryTimeoutMillis() / 2;
     return stall.topics().values().stream()
         .anyMatch(topic -> TimeUnit.SECONDS.toMillis(topic.records().seconds()) >= halfMillis);
+  }
+
+  private Verdict restartBeforeExpiry() {
+    return Verdict.restartNow(
+        Action.RETRY,
+        history,
+        "A record for topic [%s] would soon expire in the producer, and later events could then overtake it, so the task restarts. [Hint: do not lower the producer's delivery.timeout.ms]"
+            .formatted(stall.oldest().topic()));
   }
 
   /** Connect creates a topic only once per task. */

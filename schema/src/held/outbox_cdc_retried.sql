@@ -1,0 +1,12 @@
+CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
+LANGUAGE sql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $function$
+  SELECT place FROM outbox_home.outbox_held
+  WHERE slot_name = slot AND place BETWEEN first_place AND last_place AND is_refused AND state <> 'parked'
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_retried(text, bigint, bigint) IS
+  'Private: the places of the held events that have failed a task, and that an operator has released since.';
