@@ -10,7 +10,7 @@ CREATE TABLE outbox_held_discards (
 );
 
 COMMENT ON TABLE outbox_held_discards IS
-  'Private: the discarded events that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
+  'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
 
 COMMENT ON COLUMN outbox_held.is_refused IS
   'It has failed a task, in Kafka, an SMT or a converter. The mark stays when an operator releases the event.';
@@ -210,6 +210,8 @@ SET jit = off
 AS $function$
 BEGIN
   -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
+  -- It replaces the original, which the slot can repeat.
+  WITH corrected AS (
   UPDATE outbox_home.outbox_held AS held
   SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false, column_texts = ARRAY(
     SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
@@ -217,7 +219,9 @@ BEGIN
     FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
   FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
     AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
-  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE;
+  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+  RETURNING held.slot_name, held.lsn, held.event_id)
+  INSERT INTO outbox_home.outbox_held_discards SELECT * FROM corrected WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
@@ -288,8 +292,10 @@ BEGIN
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
-      RETURNING event_id)
-    SELECT ARRAY(TABLE released) INTO resolved;
+      RETURNING slot_name, lsn, event_id),
+    remembered AS ( -- the stored event may have been corrected, so it replaces the slot's
+      INSERT INTO outbox_home.outbox_held_discards SELECT * FROM released WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+    SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
   -- Recovery would bring a discarded event back, or the original of a corrected one.
   DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));

@@ -21,8 +21,10 @@ BEGIN
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
-      RETURNING event_id)
-    SELECT ARRAY(TABLE released) INTO resolved;
+      RETURNING slot_name, lsn, event_id),
+    remembered AS ( -- the stored event may have been corrected, so it replaces the slot's
+      INSERT INTO outbox_home.outbox_held_discards SELECT * FROM released WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+    SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
   -- Recovery would bring a discarded event back, or the original of a corrected one.
   DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));

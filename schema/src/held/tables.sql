@@ -78,4 +78,4 @@ CREATE TABLE outbox_held_discards (
 );
 
 COMMENT ON TABLE outbox_held_discards IS
-  'Private: the discarded events that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
+  'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';

@@ -36,23 +36,20 @@ record MemoryCommands(MemoryServer server) {
   }
 
   void discard(String id) {
+    resolve(id, row -> null);
+    server.update(tables -> tables.outbox.remove(id));
+  }
+
+  private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
     List<HeldStore.Discard> discards =
         stoppedEvents().stream()
             .filter(row -> row.id().equals(id) && !row.isFallbackRow())
             .map(row -> new HeldStore.Discard(row.lsn(), UUID.fromString(id)))
             .toList();
-    resolve(id, row -> null);
-    server.update(
-        tables -> {
-          tables.outbox.remove(id);
-          tables.discards.addAll(discards);
-        });
-  }
-
-  private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
     server.update(
         tables -> {
           tables.operatorChanges++;
+          tables.discards.addAll(discards);
           tables.held.replaceAll(
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);

@@ -33,7 +33,8 @@ public final class Parking {
   void reportOmitted(String eventId) {
     if (omitted++ < MAX_LOGGED) {
       LOG.info(
-          "Omitting event [{}], which the slot repeats and an operator has discarded", eventId);
+          "Omitting event [{}], which the slot repeats although an operator has discarded it, or its retry was delivered",
+          eventId);
     }
   }
 

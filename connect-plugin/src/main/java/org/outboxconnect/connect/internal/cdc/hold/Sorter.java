@@ -76,7 +76,11 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      if (event != null && isDiscarded(event, discards)) {
+      // While its aggregate is held, the store decides: a corrected event must move to its new
+      // place.
+      if (event != null
+          && isDiscarded(event, discards)
+          && !heldAggregates.containsKey(event.aggregateHash())) {
         parking.reportOmitted(event.id());
       } else if (event != null
           && decide(event, heldAggregates, isPassAhead) instanceof Decision.Hold hold) {

@@ -101,7 +101,9 @@ public interface HeldStore {
   /** Those of the aggregates that have rows. */
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
-  /** An event that an operator has discarded, as the slot would repeat it. */
+  /**
+   * An event as the slot would repeat it, which an operator has discarded, retried or corrected.
+   */
   record Discard(long lsn, UUID id) {}
 
   /** The discards between two LSNs, inclusive. An older schema remembers none. */
