@@ -209,6 +209,23 @@ abstract class StoreContractTest {
   }
 
   @Test
+  void should_replace_the_repeat_of_a_retried_event_with_the_stored_one() throws Exception {
+    beginSession();
+    HeldStore held = held();
+    held.append(List.of(queued(1, 100, A)));
+    held.parkRefused(1, "order", "DataException");
+    retry(event(1, Mode.TRANSIENT).id());
+
+    held.append(List.of(queued(1, 100, A)));
+    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(2L);
+
+    held.delete(List.of(2L));
+    held.append(List.of(queued(1, 100, A)));
+    assertThat(held.page(0)).isEmpty();
+    assertThat(held.discards(100, 100)).hasSize(1);
+  }
+
+  @Test
   void should_offer_a_parked_event_for_a_retry_and_count_its_failures() throws Exception {
     beginSession();
     HeldStore held = held();

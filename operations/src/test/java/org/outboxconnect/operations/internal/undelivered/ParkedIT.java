@@ -108,6 +108,9 @@ class ParkedIT {
                 "--set=timestamp=1970-01-01T00:00:02Z",
                 "-y")
             .exits(0);
+    assertThat(db.texts("SELECT event_id FROM outbox_held_discards"))
+        .as("the original that the slot may repeat")
+        .containsExactly(parked);
     assertThat(moved.text()).contains("even newer ones");
     assertThat(housekeeper.run("parked", "discard", message, "-y").exits(0).text())
         .contains("gone for good");

@@ -131,7 +131,18 @@ class SideEffectsIT {
   void should_omit_a_discarded_event_that_the_slot_repeats_and_send_its_replay() throws Exception {
     Path outage = Files.createFile(folder.resolve("outage"));
     UUID discarded = parking.write("outbox_write", type, "a", 1, 10);
-    PIPELINE.rest().create(withoutHeartbeats());
+    PIPELINE
+        .rest()
+        .create(
+            connector(CDC, "none")
+                .with("transforms", "guard,headers,outbox,own,filter")
+                .with("transforms.filter.type", "org.apache.kafka.connect.transforms.Filter")
+                .with("transforms.filter.predicate", "isHeartbeat")
+                .with("predicates", "isOutboxInsert,isHeartbeat")
+                .with(
+                    "predicates.isHeartbeat.type",
+                    "org.apache.kafka.connect.transforms.predicates.TopicNameMatches")
+                .with("predicates.isHeartbeat.pattern", "__debezium-heartbeat.*"));
     awaitParked("RetriableException");
 
     PIPELINE.stopConnector();
@@ -151,45 +162,6 @@ class SideEffectsIT {
       PIPELINE.rest().resume(CONNECTOR);
       assertThat(TopicFaults.numbers(reader, 3)).containsExactly(2, 3);
     }
-  }
-
-  @Test
-  void should_not_publish_the_original_of_a_corrected_event_that_the_slot_repeats()
-      throws Exception {
-    Path outage = Files.createFile(folder.resolve("outage"));
-    UUID corrected = write("a", 1, "valid");
-    PIPELINE.rest().create(withoutHeartbeats());
-    awaitParked("RetriableException");
-    PIPELINE.stopConnector();
-    PIPELINE.run(
-        "UPDATE outbox_held SET column_texts[array_position(column_names, 'payload')] = '\"7 valid\"'");
-    PIPELINE.run("SELECT outbox_release()");
-    Files.delete(outage);
-    PIPELINE.rest().resume(CONNECTOR);
-
-    try (TopicReader reader = PIPELINE.reader(type + ".events")) {
-      assertThat(TopicFaults.numbers(reader, 7)).containsExactly(7);
-      parking.await("count(*) = 0 FROM outbox_held");
-      PIPELINE.stopConnector();
-      write("a", 8, "valid");
-      PIPELINE.rest().resume(CONNECTOR);
-
-      assertThat(TopicFaults.numbers(reader, 8)).containsExactly(7, 8);
-      assertThat(faults.log()).contains("Omitting event [%s]".formatted(corrected));
-    }
-  }
-
-  /** Without heartbeats, the slot cannot advance beyond a held event. */
-  private ConnectorFile withoutHeartbeats() {
-    return connector(CDC, "none")
-        .with("transforms", "guard,headers,outbox,own,filter")
-        .with("transforms.filter.type", "org.apache.kafka.connect.transforms.Filter")
-        .with("transforms.filter.predicate", "isHeartbeat")
-        .with("predicates", "isOutboxInsert,isHeartbeat")
-        .with(
-            "predicates.isHeartbeat.type",
-            "org.apache.kafka.connect.transforms.predicates.TopicNameMatches")
-        .with("predicates.isHeartbeat.pattern", "__debezium-heartbeat.*");
   }
 
   private ConnectorFile connector(String preset, String habit) {
