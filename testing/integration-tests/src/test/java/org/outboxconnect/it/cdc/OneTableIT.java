@@ -31,7 +31,7 @@ import org.outboxconnect.stack.process.Wait;
  * The one-table setup and its move to the full installation. The pipeline's own database has a full
  * installation, which gives the records to compare with.
  */
-@Tag("ci")
+@Tag("extended")
 class OneTableIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();
