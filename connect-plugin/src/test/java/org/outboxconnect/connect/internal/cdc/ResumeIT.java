@@ -188,9 +188,13 @@ class ResumeIT {
       assertThat(task.await(1)).containsExactly(1);
       database.write("outbox_append", 2, 2);
 
-      task.pollUntil(() -> database.has("SELECT 1 WHERE outbox_mark_published() > 0"));
-      assertThat(database.texts("SELECT payload FROM outbox WHERE published_at IS NOT NULL"))
-          .containsExactly("2");
+      String marked = "SELECT payload FROM outbox WHERE published_at IS NOT NULL";
+      task.pollUntil(
+          () ->
+              database.has("SELECT 1 WHERE outbox_mark_published() > 0")
+                  && database.has(marked + " AND payload = '2'"));
+      // Row 1 was delivered. It is marked too if the gap was noticed before it was written.
+      assertThat(database.texts(marked)).contains("2").doesNotContain("100");
       assertThat(database.status("possible_gap")).contains("recreated or advanced");
       assertThat(database.status("problem")).contains("may have missed");
     }
