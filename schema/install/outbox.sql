@@ -6376,7 +6376,7 @@ BEGIN
   -- It replaces the original, which the slot can repeat.
   WITH corrected AS (
   UPDATE outbox_home.outbox_held AS held
-  SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false, column_texts = ARRAY(
+  SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
     SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
                               WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
     FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
@@ -6540,7 +6540,7 @@ BEGIN
     SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
-      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false
+      UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
       RETURNING slot_name, lsn, event_id),
     remembered AS ( -- the stored event may have been corrected, so it replaces the slot's

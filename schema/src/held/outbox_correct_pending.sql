@@ -12,7 +12,7 @@ BEGIN
   -- It replaces the original, which the slot can repeat.
   WITH corrected AS (
   UPDATE outbox_home.outbox_held AS held
-  SET state = 'queued', reason = NULL, attempts = 0, holds_topic = false, column_texts = ARRAY(
+  SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
     SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
                               WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
     FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
