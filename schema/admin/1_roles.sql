@@ -319,7 +319,7 @@ BEGIN
         outbox_cdc_spill_reader, outbox_cdc_spill_state, outbox_cdc_spill, outbox_cdc_spill_confirm,
         outbox_cdc_spilled_page, outbox_cdc_spilled_place, outbox_cdc_spilled_delete,
         outbox_cdc_settle_copies, outbox_cdc_copy, outbox_cdc_secured, outbox_cdc_failed_events, outbox_cdc_parked_event,
-        outbox_cdc_precedes_retirement, outbox_cdc_discarded, outbox_cdc_retried}'),
+        outbox_cdc_precedes_retirement, outbox_cdc_discards_of, outbox_cdc_retried}'),
       ('outbox_poller', '{outbox_polling_register}'),
       ('outbox_inserter, outbox_poller, outbox_housekeeper', '{outbox_check_event}'),
       ('outbox_relay, outbox_poller', '{outbox_relay_report, outbox_explicit_topics}'),

@@ -430,8 +430,14 @@ CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,
   event_id uuid NOT NULL,
+  covers_earlier boolean NOT NULL DEFAULT false,
   PRIMARY KEY (slot_name, lsn, event_id)
 );
+
+CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
+
+COMMENT ON COLUMN outbox_held_discards.covers_earlier IS
+  'The event was a fallback row, whose LSN is unknown. Then lsn is the end of the WAL at the command, and the row covers every earlier change with this ID.';
 
 COMMENT ON TABLE outbox_held_discards IS
   'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
@@ -4917,7 +4923,7 @@ EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
-SET lock_timeout = '200ms'
+SET lock_timeout = '100ms'
 SET enable_seqscan = off
 SET jit = off
 AS $function$
@@ -6016,18 +6022,18 @@ COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_cdc_discarded(slot text, first_lsn pg_lsn, last_lsn pg_lsn) RETURNS TABLE (lsn bigint, event_id uuid)
+CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, covers_earlier boolean)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
-  SELECT (discard.lsn - '0/0')::bigint, discard.event_id FROM outbox_home.outbox_held_discards AS discard
-  WHERE discard.slot_name = slot AND discard.lsn BETWEEN first_lsn AND last_lsn
+  SELECT (discard.lsn - '0/0')::bigint, discard.event_id, discard.covers_earlier FROM outbox_home.outbox_held_discards AS discard
+  WHERE discard.event_id = ANY (event_ids) AND discard.slot_name || '' = slot
 $function$;
 
-COMMENT ON FUNCTION outbox_cdc_discarded(text, pg_lsn, pg_lsn) IS
-  'Private: the discarded events of a slot between two LSNs.';
+COMMENT ON FUNCTION outbox_cdc_discards_of(text, uuid[]) IS
+  'Private: the remembered discards of these events in a slot.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6249,7 +6255,8 @@ BEGIN
     -- park the event again, so they do not set unless_discarded.
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
-      WHERE given.unless_discarded AND (discard.slot_name, discard.lsn, discard.event_id) = (slot, given.lsn, given.id));
+      WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
+        AND (discard.lsn = given.lsn OR discard.covers_earlier AND given.lsn < discard.lsn) IS TRUE);
   RETURN place_before;
 END
 $function$;
@@ -6375,16 +6382,17 @@ BEGIN
   -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
   -- It replaces the original, which the slot can repeat.
   WITH corrected AS (
-  UPDATE outbox_home.outbox_held AS held
-  SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
-    SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
-                              WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
-    FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-  FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
-    AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
-  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-  RETURNING held.slot_name, held.lsn, held.event_id)
-  INSERT INTO outbox_home.outbox_held_discards SELECT * FROM corrected WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING;
+    UPDATE outbox_home.outbox_held AS held
+    SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
+      SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
+                                WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
+      FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+    FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
+      AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
+    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    RETURNING held.slot_name, held.lsn, held.event_id)
+  INSERT INTO outbox_home.outbox_held_discards
+  SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM corrected ON CONFLICT DO NOTHING;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
@@ -6417,7 +6425,8 @@ BEGIN
       AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
     RETURNING slot_name, lsn, event_id),
   remembered AS (
-    INSERT INTO outbox_home.outbox_held_discards SELECT * FROM deleted WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+    INSERT INTO outbox_home.outbox_held_discards
+    SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM deleted ON CONFLICT DO NOTHING)
   SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
@@ -6536,7 +6545,8 @@ BEGIN
       DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
       RETURNING slot_name, lsn, event_id),
     remembered AS (
-      INSERT INTO outbox_home.outbox_held_discards SELECT * FROM discarded WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+      INSERT INTO outbox_home.outbox_held_discards
+      SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM discarded ON CONFLICT DO NOTHING)
     SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
@@ -6544,9 +6554,17 @@ BEGIN
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
       RETURNING slot_name, lsn, event_id),
     remembered AS ( -- the stored event may have been corrected, so it replaces the slot's
-      INSERT INTO outbox_home.outbox_held_discards SELECT * FROM released WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING)
+      INSERT INTO outbox_home.outbox_held_discards
+      SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM released ON CONFLICT DO NOTHING)
     SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
+  -- Deletes the slot's copy of a fallback row, which a restart can have queued behind that row.
+  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
+  WHERE remembered.event_id = ANY (resolved) AND remembered.covers_earlier AND held.event_id = remembered.event_id
+    AND (held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held_discards AS own
+      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
   -- Recovery would bring a discarded event back, or the original of a corrected one.
   DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
   RETURN resolved;
@@ -7128,7 +7146,7 @@ AS $function$
     ('function', 'outbox_cdc_confirm_reads', 'text, pg_lsn, oid[], pg_lsn[]'),
     ('function', 'outbox_cdc_copy', 'text, text, bigint, bigint[], bigint[], bigint, boolean[], bytea[]'),
     ('function', 'outbox_cdc_delivered', 'regclass, pg_lsn[], bigint[], uuid[]'),
-    ('function', 'outbox_cdc_discarded', 'text, pg_lsn, pg_lsn'),
+    ('function', 'outbox_cdc_discards_of', 'text, uuid[]'),
     ('function', 'outbox_cdc_failed_events', 'text'),
     ('function', 'outbox_cdc_fallback', 'text, text, integer'),
     ('function', 'outbox_cdc_held_aggregates', 'text, bigint, integer'),
@@ -7236,7 +7254,7 @@ AS $function$
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
     ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
     ('function', 'outbox_held_basis', 'boolean'),
-    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id'),
+    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, covers_earlier'),
     ('function', 'outbox_held_problem', 'regclass'),
     ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
@@ -7431,7 +7449,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 29 -- of Outbox Connect
+  SELECT 30 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -7487,7 +7505,7 @@ AS $function$
     outbox_adoptions, outbox_age, outbox_align_owners, outbox_allow_binary, outbox_allow_topics, outbox_allow_untyped,
     outbox_alter_each, outbox_await_slot, outbox_await_transactions, outbox_await_writers, outbox_baseline, outbox_beat,
     outbox_begin_repair, outbox_begin_retirement, outbox_cdc_check, outbox_cdc_confirm, outbox_cdc_confirm_reads,
-    outbox_cdc_copy, outbox_cdc_delivered, outbox_cdc_fallback, outbox_cdc_held_aggregates, outbox_cdc_held_among,
+    outbox_cdc_copy, outbox_cdc_delivered, outbox_cdc_discarded, outbox_cdc_fallback, outbox_cdc_held_aggregates, outbox_cdc_held_among,
     outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_outcomes, outbox_cdc_held_page, outbox_cdc_hold,
     outbox_cdc_keep_quarantined, outbox_cdc_messages_until, outbox_cdc_probe, outbox_cdc_probe_lost,
     outbox_cdc_register, outbox_cdc_secured, outbox_cdc_settle_copies, outbox_cdc_spill, outbox_cdc_spill_confirm,

@@ -51,7 +51,8 @@ BEGIN
     -- park the event again, so they do not set unless_discarded.
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
-      WHERE given.unless_discarded AND (discard.slot_name, discard.lsn, discard.event_id) = (slot, given.lsn, given.id));
+      WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
+        AND (discard.lsn = given.lsn OR discard.covers_earlier AND given.lsn < discard.lsn) IS TRUE);
   RETURN place_before;
 END
 $function$;

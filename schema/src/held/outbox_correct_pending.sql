@@ -11,16 +11,17 @@ BEGIN
   -- An event keeps its place and aggregate_hash. IS TRUE leaves only the index on the ID, whatever the statistics say.
   -- It replaces the original, which the slot can repeat.
   WITH corrected AS (
-  UPDATE outbox_home.outbox_held AS held
-  SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
-    SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
-                              WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
-    FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-  FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
-    AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
-  WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-  RETURNING held.slot_name, held.lsn, held.event_id)
-  INSERT INTO outbox_home.outbox_held_discards SELECT * FROM corrected WHERE lsn IS NOT NULL ON CONFLICT DO NOTHING;
+    UPDATE outbox_home.outbox_held AS held
+    SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false, column_texts = ARRAY(
+      SELECT coalesce(CASE name WHEN 'aggregate_type' THEN aggregate_type WHEN 'aggregate_id' THEN aggregate_id WHEN 'event_type' THEN event_type
+                                WHEN 'payload' THEN payload::text WHEN 'headers' THEN headers::text END, value)
+      FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+    FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
+      AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
+    WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
+    RETURNING held.slot_name, held.lsn, held.event_id)
+  INSERT INTO outbox_home.outbox_held_discards
+  SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM corrected ON CONFLICT DO NOTHING;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),

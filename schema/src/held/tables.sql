@@ -74,8 +74,14 @@ CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,
   event_id uuid NOT NULL,
+  covers_earlier boolean NOT NULL DEFAULT false,
   PRIMARY KEY (slot_name, lsn, event_id)
 );
+
+CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
+
+COMMENT ON COLUMN outbox_held_discards.covers_earlier IS
+  'The event was a fallback row, whose LSN is unknown. Then lsn is the end of the WAL at the command, and the row covers every earlier change with this ID.';
 
 COMMENT ON TABLE outbox_held_discards IS
   'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';

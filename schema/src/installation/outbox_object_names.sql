@@ -16,7 +16,7 @@ AS $function$
     outbox_adoptions, outbox_age, outbox_align_owners, outbox_allow_binary, outbox_allow_topics, outbox_allow_untyped,
     outbox_alter_each, outbox_await_slot, outbox_await_transactions, outbox_await_writers, outbox_baseline, outbox_beat,
     outbox_begin_repair, outbox_begin_retirement, outbox_cdc_check, outbox_cdc_confirm, outbox_cdc_confirm_reads,
-    outbox_cdc_copy, outbox_cdc_delivered, outbox_cdc_fallback, outbox_cdc_held_aggregates, outbox_cdc_held_among,
+    outbox_cdc_copy, outbox_cdc_delivered, outbox_cdc_discarded, outbox_cdc_fallback, outbox_cdc_held_aggregates, outbox_cdc_held_among,
     outbox_cdc_held_begin, outbox_cdc_held_changes, outbox_cdc_held_outcomes, outbox_cdc_held_page, outbox_cdc_hold,
     outbox_cdc_keep_quarantined, outbox_cdc_messages_until, outbox_cdc_probe, outbox_cdc_probe_lost,
     outbox_cdc_register, outbox_cdc_secured, outbox_cdc_settle_copies, outbox_cdc_spill, outbox_cdc_spill_confirm,

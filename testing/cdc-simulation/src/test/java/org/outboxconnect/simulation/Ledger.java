@@ -80,12 +80,12 @@ final class Ledger {
   }
 
   /**
-   * @param isOnlyStreamed false if the event was also held as a fallback row
+   * @param wasHeldOnce false if a recovery has held the event a second time
    */
-  void discarded(String id, boolean isOnlyStreamed) {
+  void discarded(String id, boolean wasHeldOnce) {
     discarded.add(eventOf(id));
     mayBeOvertaken.add(eventOf(id));
-    if (isOnlyStreamed) {
+    if (wasHeldOnce) {
       discardedDuringTask.put(id, tasks);
     }
   }

@@ -42,10 +42,7 @@ record MemoryCommands(MemoryServer server) {
 
   private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
     List<HeldStore.Discard> discards =
-        stoppedEvents().stream()
-            .filter(row -> row.id().equals(id) && !row.isFallbackRow())
-            .map(row -> new HeldStore.Discard(row.lsn(), UUID.fromString(id)))
-            .toList();
+        stoppedEvents().stream().filter(row -> row.id().equals(id)).map(this::discardOf).toList();
     server.update(
         tables -> {
           tables.operatorChanges++;
@@ -54,8 +51,24 @@ record MemoryCommands(MemoryServer server) {
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
           tables.held.values().removeIf(Objects::isNull);
+          tables.held.values().removeIf(row -> isCopyOfResolvedFallbackRow(row, id, tables));
           tables.copies.values().removeIf(copy -> copy.id().equals(id));
         });
+  }
+
+  private HeldStore.Discard discardOf(Tables.HeldRow row) {
+    long lsn = row.isFallbackRow() ? server.endOfWal() : row.lsn();
+    return new HeldStore.Discard(lsn, UUID.fromString(row.id()), row.isFallbackRow());
+  }
+
+  private static boolean isCopyOfResolvedFallbackRow(Tables.HeldRow row, String id, Tables tables) {
+    List<HeldStore.Discard> own =
+        tables.discards.stream().filter(discard -> discard.id().toString().equals(id)).toList();
+    return row.id().equals(id)
+        && !row.isFallbackRow()
+        && row.state() == HeldState.QUEUED
+        && own.stream().anyMatch(discard -> discard.covers(row.lsn()))
+        && own.stream().noneMatch(discard -> discard.lsn() == row.lsn());
   }
 
   /** The retained rows that are older than the slot, and that nothing else will send. */

@@ -35,9 +35,9 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   @Override
-  public List<Discard> discards(long firstLsn, long lastLsn) throws SQLException {
+  public List<Discard> discards(List<UUID> ids) throws SQLException {
     return store.connected().tables().discards.stream()
-        .filter(discard -> discard.lsn() >= firstLsn && discard.lsn() <= lastLsn)
+        .filter(discard -> ids.contains(discard.id()))
         .toList();
   }
 
@@ -97,7 +97,10 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
             .filter(each -> isSameEvent(before.held.get(each), row))
             .findFirst();
     if (known.isEmpty()
-        && before.discards.contains(new Discard(row.lsn(), UUID.fromString(row.id())))) {
+        && row.lsn() != 0
+        && before.discards.stream()
+            .anyMatch(
+                discard -> discard.id().toString().equals(row.id()) && discard.covers(row.lsn()))) {
       return;
     } else if (known.isEmpty()) {
       after.held.put(

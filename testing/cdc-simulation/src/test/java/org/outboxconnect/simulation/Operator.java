@@ -62,7 +62,7 @@ final class Operator {
     List<Tables.HeldRow> rows =
         server.tables().held.values().stream().filter(row -> row.id().equals(id)).toList();
     commands.discard(id);
-    ledger.discarded(id, rows.size() == 1 && !rows.get(0).isFallbackRow());
+    ledger.discarded(id, rows.size() == 1);
   }
 
   void recover() {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -195,8 +196,8 @@ abstract class StoreContractTest {
     held.parkRefused(2, "order", "DataException");
     discard(event(1, Mode.TRANSIENT).id());
     discard(event(2, Mode.TRANSIENT).id());
-    assertThat(held.discards(1, ahead)).hasSize(2);
-    assertThat(held.discards(2, ahead - 1)).isEmpty();
+    assertThat(held.discards(ids(1, 2))).hasSize(2);
+    assertThat(held.discards(ids(3))).isEmpty();
 
     held.append(List.of(queued(2, ahead, B), queued(2, ahead + 8, B)));
     assertThat(held.page(0))
@@ -205,7 +206,9 @@ abstract class StoreContractTest {
         .containsExactly(4L);
 
     beginSession();
-    assertThat(held().discards(1, ahead)).extracting(HeldStore.Discard::lsn).containsExactly(ahead);
+    assertThat(held().discards(ids(1, 2)))
+        .extracting(HeldStore.Discard::lsn)
+        .containsExactly(ahead);
   }
 
   @Test
@@ -222,7 +225,33 @@ abstract class StoreContractTest {
     held.delete(List.of(2L));
     held.append(List.of(queued(1, 100, A)));
     assertThat(held.page(0)).isEmpty();
-    assertThat(held.discards(100, 100)).hasSize(1);
+    assertThat(held.discards(ids(1))).hasSize(1);
+  }
+
+  @Test
+  void should_omit_the_slots_copy_of_a_discarded_fallback_row() throws Exception {
+    beginSession();
+    long ahead = store.slot().endOfWal() + 1_000_000_000;
+    HeldStore held = held();
+    held.append(List.of(queued(1, 0, A)));
+    held.parkRefused(1, "order", "DataException");
+    held.append(List.of(queued(1, 1, A)));
+
+    discard(event(1, Mode.TRANSIENT).id());
+    assertThat(held.page(0)).as("the copy that was queued behind it").isEmpty();
+    assertThat(held.discards(ids(1))).singleElement().matches(found -> found.covers(1));
+
+    held.append(List.of(queued(1, 1, A), queued(1, ahead, A)));
+    assertThat(held.page(0))
+        .as("only the replay")
+        .extracting(HeldStore.Row::sequence)
+        .containsExactly(4L);
+  }
+
+  private static List<UUID> ids(int... numbers) {
+    return IntStream.of(numbers)
+        .mapToObj(number -> UUID.fromString(event(number, Mode.TRANSIENT).id()))
+        .toList();
   }
 
   @Test

@@ -3,15 +3,16 @@ package org.outboxconnect.connect.internal.cdc.hold;
 import static java.util.Objects.requireNonNull;
 
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -106,28 +107,29 @@ final class HeldTables {
   }
 
   /**
-   * The discards that may concern these events. Call it after {@link #heldAmong}, so that an event
-   * which an operator discards in between is found by one of the two.
+   * The discards of these events, by ID. Call it after {@link #heldAmong}, so that an event which
+   * an operator discards in between is found by one of the two.
    */
-  Set<HeldStore.Discard> discardsNear(List<Triage.@Nullable Event> events) throws SQLException {
+  Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)
+      throws SQLException {
     List<HeldTable> used =
         all().stream()
             .map(release -> release.table)
             .filter(table -> table.lastSequence > 0)
             .toList();
     if (used.isEmpty()) {
-      return Set.of();
+      return Map.of();
     }
-    LongSummaryStatistics lsns =
+    List<UUID> ids =
         events.stream()
             .filter(event -> event != null && !event.isFallbackRow())
-            .mapToLong(event -> requireNonNull(event).position().lsn())
-            .summaryStatistics();
-    Set<HeldStore.Discard> discards = new HashSet<>();
-    for (HeldTable table : lsns.getCount() == 0 ? List.<HeldTable>of() : used) {
-      discards.addAll(table.store.discards(lsns.getMin(), lsns.getMax()));
+            .map(event -> UUID.fromString(requireNonNull(event).id()))
+            .toList();
+    List<HeldStore.Discard> discards = new ArrayList<>();
+    for (HeldTable table : ids.isEmpty() ? List.<HeldTable>of() : used) {
+      discards.addAll(table.store.discards(ids));
     }
-    return discards;
+    return discards.stream().collect(Collectors.groupingBy(HeldStore.Discard::id));
   }
 
   /** For the first held event of an aggregate. */

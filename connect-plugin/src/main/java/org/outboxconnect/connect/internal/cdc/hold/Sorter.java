@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -68,7 +67,8 @@ final class Sorter {
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
     // Once the session has caught up, it reads nothing that an earlier one can have held.
-    Set<HeldStore.Discard> discards = isPassAhead ? tables.discardsNear(events) : Set.of();
+    Map<UUID, List<HeldStore.Discard>> discards =
+        isPassAhead ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
     List<SourceRecord> sendable = new ArrayList<>(records.size());
     List<Flag> storedFlags = new ArrayList<>();
@@ -106,11 +106,12 @@ final class Sorter {
         sendable, !rows.isEmpty(), storedFlags, List.copyOf(records.subList(next, records.size())));
   }
 
-  private static boolean isDiscarded(Triage.Event event, Set<HeldStore.Discard> discards) {
+  private static boolean isDiscarded(
+      Triage.Event event, Map<UUID, List<HeldStore.Discard>> discards) {
     return !discards.isEmpty()
         && !event.isFallbackRow()
-        && discards.contains(
-            new HeldStore.Discard(event.position().lsn(), UUID.fromString(event.id())));
+        && discards.getOrDefault(UUID.fromString(event.id()), List.of()).stream()
+            .anyMatch(discard -> discard.covers(event.position().lsn()));
   }
 
   private Decision decide(

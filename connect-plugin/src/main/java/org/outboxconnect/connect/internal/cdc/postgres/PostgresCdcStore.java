@@ -166,7 +166,7 @@ public final class PostgresCdcStore implements CdcStore {
         session);
     boolean canRetry = database.installationsWith("outbox_cdc_parked_event").contains(installation);
     boolean remembersCommands =
-        database.installationsWith("outbox_cdc_discarded").contains(installation);
+        database.installationsWith("outbox_cdc_discards_of").contains(installation);
     return new PostgresHeldStore(
         database, installation, config.slot(), session, canRetry, remembersCommands);
   }

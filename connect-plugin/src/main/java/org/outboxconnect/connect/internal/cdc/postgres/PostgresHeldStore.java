@@ -64,16 +64,15 @@ record PostgresHeldStore(
   }
 
   @Override
-  public List<Discard> discards(long firstLsn, long lastLsn) throws SQLException {
+  public List<Discard> discards(List<UUID> ids) throws SQLException {
     if (!remembersCommands) {
       return List.of();
     }
     return database.query(
-        "SELECT * FROM " + installation + ".outbox_cdc_discarded(?::text, ?::pg_lsn, ?::pg_lsn)",
-        row -> new Discard(row.getLong(1), row.getObject(2, UUID.class)),
+        "SELECT * FROM " + installation + ".outbox_cdc_discards_of(?::text, ?::text[]::uuid[])",
+        row -> new Discard(row.getLong(1), row.getObject(2, UUID.class), row.getBoolean(3)),
         slot,
-        PgOutput.lsnText(firstLsn),
-        PgOutput.lsnText(lastLsn));
+        ids.stream().map(UUID::toString).toArray(String[]::new));
   }
 
   @Override

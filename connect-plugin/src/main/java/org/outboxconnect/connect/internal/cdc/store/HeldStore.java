@@ -104,10 +104,16 @@ public interface HeldStore {
   /**
    * An event as the slot would repeat it, which an operator has discarded, retried or corrected.
    */
-  record Discard(long lsn, UUID id) {}
+  record Discard(long lsn, UUID id, boolean coversEarlier) {
 
-  /** The discards between two LSNs, inclusive. An older schema remembers none. */
-  List<Discard> discards(long firstLsn, long lastLsn) throws SQLException;
+    /** Whether it concerns the change with this ID at an LSN. */
+    public boolean covers(long changeLsn) {
+      return changeLsn == lsn || (coversEarlier && changeLsn < lsn);
+    }
+  }
+
+  /** The discards of these events. An older schema remembers none. */
+  List<Discard> discards(List<UUID> ids) throws SQLException;
 
   /**
    * The sequence numbers in this inclusive range whose events have failed a task, and which an
