@@ -68,6 +68,8 @@ public final class Failures {
                       context.role("housekeeper"),
                       context.role("relay"),
                       context.role("owner"));
+          case "55P03" ->
+              "another session holds or awaits a lock on a table, as during VACUUM FULL. Find it with SELECT pid, relation::regclass, granted FROM pg_locks WHERE mode = 'AccessExclusiveLock', and repeat the command when it has ended";
           case "25006" -> "connect to the primary";
           default -> hint;
         });

@@ -105,6 +105,13 @@ public final class PostgresDatabase extends PostgresClient {
         "SELECT pg_backend_pid() = ?", connection().unwrap(PGConnection.class).getBackendPID());
   }
 
+  /** Limits how long the shared connection waits for a lock. Behind a pooler it sets no limit. */
+  public void limitLockWaits(Duration limit) throws SQLException {
+    if (isUnpooled()) {
+      text("SELECT set_config('lock_timeout', ?, false)", limit.toMillis() + "ms");
+    }
+  }
+
   /** The address and the login. */
   public DatabaseUrl url() {
     return url;

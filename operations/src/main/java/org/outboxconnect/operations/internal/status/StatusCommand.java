@@ -34,6 +34,8 @@ import picocli.CommandLine.Option;
     })
 public final class StatusCommand extends Subcommand {
 
+  private static final Duration MAX_LOCK_WAIT = Duration.ofSeconds(5);
+
   private static final String MAY_READ =
       """
       SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(pg_class.oid, 'SELECT')
@@ -89,6 +91,7 @@ public final class StatusCommand extends Subcommand {
     Duration limit = limit();
     PostgresDatabase database = context.database();
     database.requirePrimary();
+    database.limitLockWaits(MAX_LOCK_WAIT);
     StoreAdmin store = context.store();
     report.addInbox(store.inbox());
     StatusReport.Causes standbys =

@@ -7,6 +7,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,18 @@ class StatusIT {
     assertThat(status.at("/outboxes/0/delay").asDouble()).isGreaterThan(2);
     assertThat(status.at("/consumers/0/dead_letters").asInt()).isEqualTo(1);
     assertThat(status.get("findings").toString()).contains("is STOPPED", "behind", "dead-lettered");
+  }
+
+  @Test
+  void should_report_a_locked_table_instead_of_waiting() throws Exception {
+    db.installSchema();
+    try (Connection holder = db.dataSource().getConnection();
+        Statement statement = holder.createStatement()) {
+      holder.setAutoCommit(false);
+      statement.execute("LOCK TABLE outbox_heartbeat");
+
+      assertThat(db.ctl().withoutConnect().run("status").exits(1).text()).contains("pg_locks");
+    }
   }
 
   @Test
