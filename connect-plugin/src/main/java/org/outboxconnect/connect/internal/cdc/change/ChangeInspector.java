@@ -195,6 +195,13 @@ public final class ChangeInspector implements EventInspector {
   }
 
   @Override
+  public String describe(SourceRecord record) {
+    return connector.heartbeatTopic().equals(record.topic())
+        ? "a heartbeat for topic [%s]".formatted(record.topic())
+        : EventInspector.super.describe(record);
+  }
+
+  @Override
   public String eventId(SourceRecord record) {
     String id = text(record, "id", 1);
     return id == null ? "none" : name(id);
