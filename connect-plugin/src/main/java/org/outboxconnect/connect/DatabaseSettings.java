@@ -17,7 +17,8 @@ import org.outboxconnect.postgresql.internal.Endpoint;
 import org.outboxconnect.postgresql.internal.SessionOptions;
 
 /**
- * How to reach the database: the same keys as Debezium's, so that a change of the relay keeps them.
+ * The settings for reaching the database. They have the same keys as Debezium's, so that you can
+ * keep them when you change the relay.
  */
 final class DatabaseSettings implements Endpoint {
 
@@ -35,7 +36,10 @@ final class DatabaseSettings implements Endpoint {
 
   static final String DRIVER_PREFIX = "driver.";
 
-  /** The driver's properties, except those that have a key above or that the relay depends on. */
+  /**
+   * Matches the keys that are passed to the driver. It excludes the properties that have a key
+   * above, and those that the relay depends on.
+   */
   static final Pattern OF_DRIVER =
       Pattern.compile(
           "driver\\.(?!(user|password|ssl(mode|rootcert|cert|key|password)?|options|ApplicationName"

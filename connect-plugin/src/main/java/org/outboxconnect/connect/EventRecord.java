@@ -38,7 +38,10 @@ final class EventRecord extends SourceRecord {
           return record.topic();
         }
 
-        /** The engine suspends a partition by aggregate ID, so only that key is predicted. */
+        /**
+         * Predicts the partition only if the key is the aggregate ID, because the engine suspends a
+         * partition by aggregate ID.
+         */
         @Override
         public OptionalInt partition(SourceRecord record, int partitions) {
           String aggregateId = receiptOf(record).event().aggregateId();

@@ -33,7 +33,7 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // One answer for each topic and refused aggregate, so that no message passes an earlier one.
+    // Decide once for each topic and refused aggregate, so that no message passes an earlier one.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());

@@ -36,7 +36,7 @@ final class IdleMarker {
         thread.scheduleWithFixedDelay(Daemons.repeatable(this::markIfIdle), 1, 1, TimeUnit.SECONDS);
   }
 
-  /** Forgets a failure of the previous engine. */
+  /** Switches to another engine, and forgets a failure of the previous one. */
   void use(@Nullable Engine next) {
     engine = next;
     failure = null;

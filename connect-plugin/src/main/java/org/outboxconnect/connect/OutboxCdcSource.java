@@ -131,7 +131,7 @@ public final class OutboxCdcSource extends SourceConnector {
     restarts.listen(standing);
   }
 
-  /** Empty if the database cannot be asked. */
+  /** Whether no process is reading the slot. Empty if the database cannot be queried. */
   private static Optional<Boolean> isSlotUnused(CdcConfig config) {
     try (Connection connection = CdcTask.connect(config)) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
@@ -142,7 +142,7 @@ public final class OutboxCdcSource extends SourceConnector {
     }
   }
 
-  /** A slot has one reader. */
+  /** Returns the settings of a single task, because a slot can have only one reader. */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
     Map<String, String> task = new HashMap<>(taskSettings);

@@ -36,8 +36,8 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Also consumes the headers in which the task has noted the payload's format and original
-   * headers.
+   * Converts a key or a value. For a value, it also consumes the headers in which the task has
+   * noted the payload's format and the original headers.
    */
   @Override
   public byte @Nullable [] fromConnectData(
@@ -71,7 +71,7 @@ public final class OutboxConverter implements Converter, Versioned {
     }
   }
 
-  /** The application's headers come first. */
+  /** Restores the application's original headers, and puts them before those that were added. */
   private static void restoreOriginal(Headers headers) {
     Header note = headers.lastHeader(Envelope.HEADERS_NOTE);
     if (note != null) {
@@ -94,7 +94,7 @@ public final class OutboxConverter implements Converter, Versioned {
     return value == null ? null : value.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /** For a sink connector, it returns the bytes unchanged. */
+  /** Returns the bytes unchanged. Connect calls this for a sink connector. */
   @Override
   public SchemaAndValue toConnectData(String topic, byte @Nullable [] value) {
     return new SchemaAndValue(Schema.OPTIONAL_BYTES_SCHEMA, value);

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.ProducerLink;
 
 /**
- * Tells a relay's task what Connect does not: why a send has failed, and which topics exist. List
- * it in the connector's {@code producer.override.interceptor.classes}. It changes no record, never
- * throws, and is thread-safe once configured.
+ * Reports to a relay's task why a send has failed and which topics exist, because Connect does not.
+ * List it in the connector's {@code producer.override.interceptor.classes}. It changes no record,
+ * never throws, and is thread-safe once configured.
  */
 public final class OutboxInterceptor implements ProducerInterceptor<byte[], byte[]> {
 

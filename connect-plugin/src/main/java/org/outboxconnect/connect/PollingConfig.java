@@ -22,7 +22,10 @@ import org.outboxconnect.relay.store.StoreSettings;
 /** Settings of {@link PollingOutboxSource}. */
 final class PollingConfig extends RelaySettings {
 
-  /** Of payloads, keys and headers. One more event may exceed it. */
+  /**
+   * The size limit of a batch, counting payloads, keys and headers. The last event of a batch may
+   * exceed it.
+   */
   static final long MAX_BATCH_BYTES = 16L * 1024 * 1024;
 
   static final ConfigDef CONFIG_DEF =
@@ -56,7 +59,8 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * PostgreSQL has its own keys, and any other database a URL. Explicit topics need our converter.
+   * Returns the errors of settings that do not fit together, by key. PostgreSQL needs its own keys,
+   * and any other database needs a URL. Explicit topics need {@link OutboxConverter}.
    */
   static SortedMap<String, String> combinationErrors(Map<String, String> settings) {
     SortedMap<String, String> errors = new TreeMap<>();
@@ -153,7 +157,7 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * Does not connect yet.
+   * Creates the store for PostgreSQL. It does not connect yet.
    *
    * @param checkInterval how often the table is checked and read from its first position
    */

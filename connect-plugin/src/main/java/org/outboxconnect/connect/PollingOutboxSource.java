@@ -170,7 +170,10 @@ public final class PollingOutboxSource extends SourceConnector {
         new Reports(new DatabaseSettings(config), null), PostgresStore.CHECK_INTERVAL);
   }
 
-  /** Each task has its share of the buckets; more tasks than those would have nothing to do. */
+  /**
+   * Gives each task its share of the buckets. There are never more tasks than buckets, because
+   * further ones would have nothing to do.
+   */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
     int count = Math.min(maxTasks, StoreSession.BUCKETS);
@@ -188,8 +191,9 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Connects, if the values alone have no fault, and tells on each key what is missing: the server,
-   * the login, the table, its columns, index and privileges.
+   * Validates the settings and, if they are valid, connects to the database. It reports a problem
+   * with the server, the login, the table, or its columns, index or privileges on the key that the
+   * problem concerns.
    */
   @Override
   public Config validate(Map<String, String> given) {
@@ -264,14 +268,18 @@ public final class PollingOutboxSource extends SourceConnector {
         .forEach(value -> value.addErrorMessage(problem.text()));
   }
 
-  /** Tasks would have to hand records and marks to Kafka in one transaction, and can't. */
+  /**
+   * Reports that exactly-once is unsupported. A task would have to send records to Kafka and mark
+   * their rows in one transaction, which is impossible.
+   */
   @Override
   public ExactlyOnceSupport exactlyOnceSupport(Map<String, String> given) {
     return ExactlyOnceSupport.UNSUPPORTED;
   }
 
   /**
-   * Accepts that offsets are deleted, which changes nothing: the table knows what is published.
+   * Accepts the deletion of offsets. That changes nothing, because the table records what is
+   * published.
    *
    * @throws ConnectException for any other change, which would be without effect
    */

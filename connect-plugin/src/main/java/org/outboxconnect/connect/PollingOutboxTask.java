@@ -45,7 +45,7 @@ public final class PollingOutboxTask extends SourceTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(PollingOutboxTask.class);
 
-  /** Between two attempts to open a session. */
+  /** The pause between two attempts to open a session. */
   private static final long PAUSE_MILLIS = 1_000;
 
   private final WorkerSetup worker = new WorkerSetup();
@@ -176,7 +176,11 @@ public final class PollingOutboxTask extends SourceTask {
     return new ConnectException("Cannot relay the outbox: " + cause.getMessage());
   }
 
-  /** Recreating a table and granting its privileges takes several transactions. */
+  /**
+   * Waits for an unusable table during the grace period, and then fails the task. Recreating a
+   * table and granting its privileges takes several transactions. A task that has never relayed
+   * fails at once.
+   */
   private void awaitTable(StoreException cause) throws InterruptedException {
     if (!hasRelayed) {
       throw failure(cause);
@@ -203,7 +207,7 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Told of each record that was handed out, whichever way it went.
+   * Takes the outcome of a record. Connect calls it for each polled record, whatever the outcome.
    *
    * @param metadata null if Kafka has refused the record, or a transformation has dropped it
    */
@@ -220,7 +224,10 @@ public final class PollingOutboxTask extends SourceTask {
     }
   }
 
-  /** Marks what is acknowledged by then, so that a planned restart repeats little. */
+  /**
+   * Stops the task. It first marks the events that Kafka has acknowledged, so that a planned
+   * restart causes few duplicates.
+   */
   @Override
   public synchronized void stop() {
     idleMarker.stop();
@@ -258,7 +265,7 @@ public final class PollingOutboxTask extends SourceTask {
     return PluginVersion.current();
   }
 
-  /** The engine, as the delivery sees it. */
+  /** Adapts the engine to the interface that {@link Delivery} calls. */
   private final class Source implements EventSource {
 
     @Override
@@ -303,7 +310,8 @@ public final class PollingOutboxTask extends SourceTask {
     }
 
     /**
-     * An exactly-once worker fails the task whatever {@code errors.tolerance} says, so each further
+     * Returns the advice for a refused event. With {@code errors.tolerance=all}, the event is
+     * parked at once: an exactly-once worker fails the task despite that setting, so each further
      * attempt would cost a restart.
      */
     @Override

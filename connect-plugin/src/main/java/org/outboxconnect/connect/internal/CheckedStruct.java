@@ -3,10 +3,13 @@ package org.outboxconnect.connect.internal;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 
-/** Each put has validated its value. A plain struct repeats that when it is put into another. */
+/**
+ * A struct that skips validation as a whole, because each put has already validated its value. A
+ * plain struct is validated again when it is put into another.
+ */
 public final class CheckedStruct extends Struct {
 
-  /** Has no values yet. */
+  /** Creates a struct without values. */
   public CheckedStruct(Schema schema) {
     super(schema);
   }

@@ -6,12 +6,18 @@ import java.util.Properties;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.postgresql.internal.Jdbc;
 
-/** The slim archive has no JDBC driver, and Connect reports a LinkageError without its cause. */
+/**
+ * Connects through the PostgreSQL JDBC driver, and explains the failure if that is missing. The
+ * slim archive has no JDBC driver, and Connect reports a LinkageError without its cause.
+ */
 public final class JdbcDriver {
 
   private JdbcDriver() {}
 
-  /** Reports a rejected token as a transient failure, because the next attempt has a new one. */
+  /**
+   * Opens a connection. It reports a rejected token as a transient failure, because the next
+   * attempt has a new token.
+   */
   public static Connection connect(String url, Properties properties) throws SQLException {
     require();
     try {
@@ -29,7 +35,7 @@ public final class JdbcDriver {
   }
 
   /**
-   * Call this before the first use of the driver's classes.
+   * Checks that the driver can be loaded. Call it before the first use of the driver's classes.
    *
    * @throws ConnectException if the plugin folder has no usable driver
    */
@@ -43,7 +49,10 @@ public final class JdbcDriver {
     }
   }
 
-  /** It has no cause, because the innermost SQLSTATE decides about a retry. */
+  /**
+   * A failed login with an authentication plugin's token. It has no cause, because the innermost
+   * SQLSTATE decides whether the connection is retried.
+   */
   public static final class RejectedToken extends SQLException {
     private static final long serialVersionUID = 1L;
 

@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Newer workers replace the validation error of a key whose value comes from a config provider,
- * because the error could reveal that value. The presets set every {@code database.*} key that way.
+ * Keeps validation errors visible although the worker masks them. Newer workers replace the
+ * validation error of a key whose value comes from a config provider, because the error could
+ * reveal that value. The presets set every {@code database.*} key that way.
  */
 public final class MaskedErrors {
 
@@ -47,7 +48,10 @@ public final class MaskedErrors {
     return new Config(values);
   }
 
-  /** The worker passes on a reference that it cannot resolve, which is then no valid value. */
+  /**
+   * Explains the error of a key whose value is still a reference to a config provider. The worker
+   * passes on a reference that it cannot resolve, which is then not a valid value.
+   */
   private static ConfigValue withMissingProvider(ConfigValue value, Map<String, String> settings) {
     Matcher reference = REFERENCE.matcher(String.valueOf(settings.get(value.name())));
     if (value.errorMessages().isEmpty() || !reference.matches()) {

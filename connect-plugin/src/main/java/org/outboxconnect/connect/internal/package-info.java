@@ -1,4 +1,7 @@
-/** Public only because the driver makes it by its name; no promise to anybody else. */
+/**
+ * Helpers that the connectors share. They are public only for use by other packages of the plugin,
+ * and are not API.
+ */
 @NullMarked
 package org.outboxconnect.connect.internal;
 

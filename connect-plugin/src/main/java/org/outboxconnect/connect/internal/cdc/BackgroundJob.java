@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Daemons;
 
-/** Work that must not delay events. It has its own thread, and reports a failure to the task's. */
+/**
+ * Runs work that must not delay events. It has its own thread, and reports a failure to the task's
+ * thread.
+ */
 final class BackgroundJob implements AutoCloseable {
 
   interface Work {
@@ -35,7 +38,7 @@ final class BackgroundJob implements AutoCloseable {
         new ThreadPoolExecutor.DiscardOldestPolicy());
   }
 
-  /** Runs it after the work in progress, and instead of work that still waits. */
+  /** Runs the work after the work in progress. It replaces any work that is still waiting. */
   void request(Work work) {
     thread.execute(
         () -> {
@@ -59,7 +62,7 @@ final class BackgroundJob implements AutoCloseable {
     }
   }
 
-  /** It does not wait for the work in progress. */
+  /** Cancels waiting work and ends the thread, without waiting for the work in progress. */
   @Override
   public void close() {
     isClosed = true;

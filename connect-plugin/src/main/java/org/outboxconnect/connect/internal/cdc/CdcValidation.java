@@ -62,7 +62,10 @@ public final class CdcValidation {
     return report(values, settingProblems(settings, debeziumKeys));
   }
 
-  /** Checks only the order and predicates of the SMTs. It also suits Debezium's own class. */
+  /**
+   * Checks only the order and predicates of the SMTs. It also works for the settings of Debezium's
+   * {@code PostgresConnector}.
+   */
   public static Config validateChain(Map<String, String> settings) {
     return report(new HashMap<>(), new Chain(settings).problems());
   }
@@ -136,7 +139,8 @@ public final class CdcValidation {
   }
 
   /**
-   * Other unknown keys pass, because Debezium and the driver read keys that they do not declare.
+   * Reports the keys that look like misspellings of known ones. Other unknown keys are accepted,
+   * because Debezium and the driver read keys that they do not declare.
    */
   private static void reportMisspeltKeys(CdcConfig config, Map<String, ConfigValue> values) {
     Set<String> known = new HashSet<>(CdcConfig.definition().names());

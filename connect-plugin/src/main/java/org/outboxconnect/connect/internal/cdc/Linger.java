@@ -13,13 +13,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class Linger {
 
-  /** Polls with this many records, in a row, are a backlog. */
+  /** Consecutive polls that each return at least this many records count as a backlog. */
   static final int BUSY_POLL = 64;
 
-  /** About one request of the default maximum size. */
+  /** The number of records that roughly fills one request of the default maximum size. */
   static final int RECORDS = 1_500;
 
-  /** After such a poll, a slow machine needs longer than the usual wait for the next one. */
+  /**
+   * The number of records that makes a poll large. After a large poll, a slow machine needs longer
+   * than the usual wait for the next one.
+   */
   private static final int LARGE_POLL = 256;
 
   private static final int WAITS_AFTER_LARGE_POLL = 5;
@@ -34,7 +37,7 @@ final class Linger {
     this.maxWaitNanos = maxWait.toNanos();
   }
 
-  /** Call it with the size of each poll's result. */
+  /** Counts the records of a poll. Call it after each poll. */
   synchronized void polled(int records) {
     taskThread = Thread.currentThread();
     unreported += records;
@@ -43,7 +46,11 @@ final class Linger {
     notifyAll();
   }
 
-  /** Call it from {@code commitRecord}. An exactly-once worker calls that on the task's thread. */
+  /**
+   * Counts a reported record, and delays the producer's thread during a backlog. Call it from
+   * {@code commitRecord}. An exactly-once worker calls that on the task's thread, which is never
+   * delayed.
+   */
   synchronized void reported() {
     unreported--;
     if (!shouldWait() || Thread.currentThread().equals(taskThread)) {

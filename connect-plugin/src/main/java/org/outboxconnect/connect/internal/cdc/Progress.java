@@ -36,7 +36,10 @@ final class Progress {
   private final LongAdder gapCount =
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
-  /** Of the last record that the gate got, which is acknowledged when a session begins. */
+  /**
+   * The position of the last record handed to the gate. That record is acknowledged by the time a
+   * session begins.
+   */
   Position sent = Position.NONE;
 
   private List<String> warnings = List.of();

@@ -30,13 +30,16 @@ public final class RecoveryWatch implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryWatch.class);
 
-  /** At the default intervals, Connect commits the offset of a running task twice in that time. */
+  /**
+   * The number of checks between two comparisons of the task's offset. At the default intervals,
+   * Connect commits the offset of a running task twice in that time.
+   */
   private static final int CHECKS_PER_OFFSET = 30;
 
   /** Restarts the task. */
   public interface Restart {
     /**
-     * Returns without waiting for the task.
+     * Requests the restart, and returns without waiting for the task.
      *
      * @param isRecovered whether the checks pass, so that the new task is expected to work
      */

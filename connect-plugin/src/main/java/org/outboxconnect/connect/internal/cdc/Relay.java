@@ -50,7 +50,9 @@ final class Relay {
     this.nextAttempt = ticker.nanos();
   }
 
-  /** Call it when the gate is empty. It adds the next records, or none after a short wait. */
+  /**
+   * Adds the next records to the gate, or none after a short wait. Call it when the gate is empty.
+   */
   void fillGate(Admission admission) throws InterruptedException {
     Session current = session;
     if (current == null) {
@@ -122,7 +124,9 @@ final class Relay {
   }
 
   /**
-   * An operator may be in the middle of a repair, and {@link RecoveryWatch} has to see the cause.
+   * Whether the checks have been failing for long enough to fail the task. The task waits because
+   * an operator may be in the middle of a repair, and because {@link RecoveryWatch} has to see the
+   * cause.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {
@@ -142,7 +146,10 @@ final class Relay {
                     : new ConnectException("Cannot relay the outbox", failure));
   }
 
-  /** Call it when Connect has stored offsets. Any thread may. */
+  /**
+   * Lets the session confirm the stored offset to the slot. Call it, from any thread, when Connect
+   * has stored offsets.
+   */
   void commit() {
     Session current = session;
     if (current != null) {

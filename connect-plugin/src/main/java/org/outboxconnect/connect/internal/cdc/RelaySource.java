@@ -24,7 +24,7 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
-/** A {@link Relay}, as its task's {@link Delivery} sees it. */
+/** Adapts a {@link Relay} to the interface that its task's {@link Delivery} calls. */
 final class RelaySource implements EventSource {
 
   private static final long GATE_WAIT_MILLIS = 200;
@@ -49,7 +49,7 @@ final class RelaySource implements EventSource {
     this.mayReroute = parks && !connector.hasOnlyKnownSmts();
   }
 
-  /** Null unless the policy is {@code park}. */
+  /** Creates the state for parking events. Returns null unless the policy is {@code park}. */
   @Nullable Parking parking(Delivery delivery, Parking.Counters counters) {
     if (!parks) {
       return null;
@@ -97,13 +97,16 @@ final class RelaySource implements EventSource {
         admitted.add(record);
       }
     }
-    if (!parks) { // otherwise the rules have needed that earlier
+    if (!parks) { // under park, the rules have already needed these notes
       admitted.forEach(formats::note);
     }
     return admitted;
   }
 
-  /** The relay learns of outcomes from the gate's receipts. */
+  /**
+   * Detects that an SMT has sent an event to an unexpected topic. The relay itself learns of
+   * outcomes from the gate's receipts.
+   */
   @Override
   public void settled(
       SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal) {
@@ -140,7 +143,7 @@ final class RelaySource implements EventSource {
     return remedies.afterRefusal();
   }
 
-  /** Connect has stored offsets. Any thread may call it. */
+  /** Reports to the relay that Connect has stored offsets. Any thread may call it. */
   void commit() {
     Running task = running;
     if (task != null) {

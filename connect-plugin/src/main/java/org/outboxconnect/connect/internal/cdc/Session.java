@@ -44,7 +44,10 @@ final class Session implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
-  /** Between two batches of safety copies, so that the task's thread gets the connection. */
+  /**
+   * The pause between two batches of safety copies, which lets the task's thread use the
+   * connection.
+   */
   private static final long SETTLE_PAUSE_MILLIS = 5;
 
   private final String id = UUID.randomUUID().toString();
@@ -60,7 +63,10 @@ final class Session implements AutoCloseable {
   private volatile @Nullable Findings findings;
   private volatile boolean mayConfirm;
 
-  /** The slot keeps its WAL meanwhile, because the check might have found a reason to. */
+  /**
+   * Whether a lock has prevented the last check. The slot is not confirmed meanwhile, because the
+   * check might have found a reason to keep its WAL.
+   */
   private volatile boolean isCheckSkipped;
 
   private boolean isHeartbeatSkipped;
@@ -69,7 +75,7 @@ final class Session implements AutoCloseable {
   private @Nullable SpilledStream spilled;
   private long startLsn;
 
-  /** Connects. */
+  /** Connects to the database. */
   Session(TaskServices services) throws SQLException {
     this.services = services;
     this.config = services.config();
@@ -91,7 +97,8 @@ final class Session implements AutoCloseable {
     // This throws unless the slot is idle. Taking the spilled changes would end a session that
     // reads it.
     store.slot().idlePosition();
-    // What the slot has skipped comes before all that it still has.
+    // Restore the events that the slot has skipped first, because they precede all that it still
+    // has.
     while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
@@ -149,8 +156,8 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * The caller adds the records to the gate, and calls {@link #sent}. A task that is not polled
-   * writes no heartbeat.
+   * Returns the next records, and requests a heartbeat if one is due. The caller adds the records
+   * to the gate, and calls {@link #sent}. A task that is not polled writes no heartbeat.
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
     store.throwIfShutDown();
@@ -190,8 +197,9 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * One round of periodic work. A lock ends it early, because each step relies on those before it.
-   * Without heartbeats, writers start to store safety copies, and none of those is deleted.
+   * Runs one round of periodic work: the check, the heartbeat and the settling of safety copies. A
+   * lock ends it early, because each step relies on those before it. Without heartbeats, writers
+   * start to store safety copies, and none of those is deleted.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);
@@ -240,7 +248,7 @@ final class Session implements AutoCloseable {
     return holding == null ? Observation.Parking.FINAL : holding.parkingOf(record);
   }
 
-  /** Call it only before {@link #close}. */
+  /** Parks a record that has failed the task. Call it only before {@link #close}. */
   void park(SourceRecord record, Culprit culprit) {
     try {
       requireNonNull(holding).park(record, culprit);
@@ -251,12 +259,15 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Call it when Connect has stored offsets. */
+  /** Confirms the stored offset in the background. Call it when Connect has stored offsets. */
   void commit() {
     confirmations.request(this::confirm);
   }
 
-  /** Only this session's offsets are confirmed. An earlier one may be another server's. */
+  /**
+   * Confirms the stored offset to the slot, but only if it comes from this session. An earlier
+   * session's offset may belong to another server.
+   */
   private synchronized void confirm() throws SQLException, InterruptedException {
     Position stored = mayConfirm ? services.storedOffset().get() : Position.NONE;
     ChangeStream current = stream.get();
@@ -289,7 +300,10 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** The slot can become inactive before the stream has reported why. */
+  /**
+   * Polls the stream for up to two seconds, and returns whether it fails because the slot is
+   * undecodable. The slot can become inactive before the stream has reported why.
+   */
   private boolean streamEndedUndecodable() {
     ChangeStream ended = stream.get();
     long deadline = services.ticker().nanos() + Duration.ofSeconds(2).toNanos();
@@ -338,7 +352,10 @@ final class Session implements AutoCloseable {
     closeStream();
   }
 
-  /** It also waits for another thread that is closing it, so that two readers never overlap. */
+  /**
+   * Closes the stream. If another thread is closing it, this waits for that thread, so that two
+   * readers never overlap.
+   */
   private void closeStream() {
     synchronized (stream) {
       ChangeStream current = stream.getAndSet(null);

@@ -30,7 +30,7 @@ record TaskServices(
     Progress progress,
     @Nullable Parking parking) {
 
-  /** The address of the primary. Each connection may reach another server. */
+  /** Opens connections to the primary's address. Each connection may reach another server. */
   interface Database {
     CdcStore connect() throws SQLException;
   }

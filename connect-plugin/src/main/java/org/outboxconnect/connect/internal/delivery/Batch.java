@@ -15,7 +15,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  */
 final class Batch extends AbstractList<SourceRecord> {
 
-  /** Is told on the task's thread how far Connect has got. It can throw to fail the task. */
+  /** Learns on the task's thread how far Connect has got. It can throw to fail the task. */
   interface Follower {
     void recordBegins(SourceRecord record);
 
@@ -44,8 +44,8 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Ends the batch if this is an outage. Each further send could wait for metadata, and would
-   * arrive out of order if the outage ended meanwhile.
+   * Notes a refusal, which ends the batch if it is an outage. Each further send could wait for
+   * metadata, and would arrive out of order if the outage ended meanwhile.
    */
   void refused(Refusal latest) {
     refusal = latest;
@@ -71,7 +71,10 @@ final class Batch extends AbstractList<SourceRecord> {
     return records.size();
   }
 
-  /** Connect continues with the rest after a retriable error. */
+  /**
+   * Returns a part of the batch, and notes that the batch is split. Connect calls this to continue
+   * with the rest after a retriable error.
+   */
   @Override
   public List<SourceRecord> subList(int from, int to) {
     current = null;

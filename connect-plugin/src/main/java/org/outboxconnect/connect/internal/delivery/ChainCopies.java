@@ -37,10 +37,15 @@ final class ChainCopies implements ChainProbe {
   private static final Logger LOG = LoggerFactory.getLogger(ChainCopies.class);
   private static final long MAX_MILLIS = 10_000;
 
-  /** Connect waits 5 seconds for a task to stop. */
+  /**
+   * How long closing the copies may take in total. Connect waits only 5 seconds for a task to stop.
+   */
   private static final long CLOSE_MILLIS = 1_000;
 
-  /** A plugin that hangs keeps its thread, so this limits the replacements. */
+  /**
+   * The most threads that are created, which limits the replacements. A plugin that hangs keeps its
+   * thread.
+   */
   private static final int MAX_THREADS = 16;
 
   private static final Diagnosis HANGS = new Diagnosis("TimeoutException", Kind.UNREACHABLE);
@@ -62,7 +67,7 @@ final class ChainCopies implements ChainProbe {
   /** Gives the probes their turns. It is fair, so that a diagnosis waits for only one probe. */
   private final Lock turn = new ReentrantLock(true);
 
-  /** The last one is in use, and the others have hung. */
+  /** The probe threads. The last one is in use, and the others have hung. */
   private final List<ProbeThread> threads = new ArrayList<>();
 
   private boolean isClosed;
@@ -121,10 +126,10 @@ final class ChainCopies implements ChainProbe {
   }
 
   /**
-   * A copy that does not start says nothing about the record, because a plugin may not allow a
-   * second instance.
+   * Passes a record through a copy of the chain. A copy that does not start says nothing about the
+   * record, because a plugin may not allow a second instance.
    *
-   * @param soFar gets what holds if the attempt is abandoned
+   * @param soFar receives the diagnosis that applies if the attempt is abandoned at that point
    */
   private static void tryOn(ChainCopy copy, SourceRecord record, Consumer<Diagnosis> soFar) {
     GuardHost.setForThread(new GuardHost(true, row -> {}, ""));

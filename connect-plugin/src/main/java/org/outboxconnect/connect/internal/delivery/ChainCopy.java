@@ -25,15 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * New instances of a connector's SMTs and converters. Connect does not show a task their
- * exceptions, and a real retry can fail the task. It sends nothing. A converter that only the
- * worker's properties name is unknown to the task, and is left out.
+ * New instances of a connector's SMTs and converters, on which a record is tried without being
+ * sent. Connect does not show a task their exceptions, and a real retry can fail the task. A
+ * converter that only the worker's properties name is unknown to the task, and is left out.
  */
 final class ChainCopy implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ChainCopy.class);
 
-  /** Returns null for a record that it drops. */
+  /** Applies one SMT or converter. It returns null for a record that it drops. */
   private interface Step extends BiFunction<SourceRecord, Headers, @Nullable SourceRecord> {}
 
   /** Creates and configures one plugin, and adds its step. */
@@ -149,7 +149,10 @@ final class ChainCopy implements AutoCloseable {
     return own;
   }
 
-  /** The parent of a plugin's class loader finds the worker's other plugins, also by alias. */
+  /**
+   * Creates an instance of a plugin. The parent of a plugin's class loader finds the worker's other
+   * plugins, also by alias.
+   */
   private Object create(String type) throws ReflectiveOperationException {
     Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);
     if (!plugin.getName().matches("(org\\.outboxconnect|io\\.debezium)\\..*")

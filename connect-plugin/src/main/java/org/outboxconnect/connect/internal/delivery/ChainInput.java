@@ -14,12 +14,14 @@ final class ChainInput {
   private final boolean hasForeignSmts;
   private volatile @Nullable Taken last;
 
-  /** Our own SMTs leave their input unchanged, so they need no copies. */
+  /**
+   * Copies records only if the chain has foreign SMTs, because our own leave their input unchanged.
+   */
   ChainInput(boolean hasForeignSmts) {
     this.hasForeignSmts = hasForeignSmts;
   }
 
-  /** Call it before Connect passes the record to the SMTs. */
+  /** Saves a copy of the record. Call it before Connect passes the record to the SMTs. */
   @SuppressWarnings("ReferenceEquality") // two records can be equal
   void remember(SourceRecord record) {
     Taken taken = last;

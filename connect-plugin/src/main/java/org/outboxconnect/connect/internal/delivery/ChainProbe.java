@@ -10,11 +10,14 @@ public interface ChainProbe {
   /** The setting of both connectors that turns these probes off. */
   String ENABLED_KEY = "chain.probes.enabled";
 
-  /** Its description. */
+  /** The description of {@link #ENABLED_KEY}. */
   String ENABLED_DOC =
       "Whether the task passes a failed event through a second instance of each SMT and converter, to name the exception and to learn when a retry can succeed. Turn it off if a plugin has side effects, or allows only one instance.";
 
-  /** Blocks for at most ten seconds, after waiting as long for another probe. */
+  /**
+   * Tries a record, and returns how it fails. It blocks for at most ten seconds, after waiting as
+   * long for another probe.
+   */
   Diagnosis diagnose(SourceRecord record);
 
   /** Completes with false if the record certainly fails. It does not block. */

@@ -39,12 +39,17 @@ final class ConnectWorker {
     this.hadMetrics = !Double.isNaN(metrics.errors());
   }
 
-  /** Connect sends the records of a poll on the same thread. */
+  /**
+   * Notes the calling thread as the task's. Connect sends the records of a poll on the same thread.
+   */
   void pollBegins() {
     taskThread = Thread.currentThread();
   }
 
-  /** Only an exactly-once worker calls {@code commit} on the task's thread. */
+  /**
+   * Whether the caller runs on the task's thread. Only an exactly-once worker calls {@code commit}
+   * on that thread.
+   */
   boolean isTaskThread() {
     return Thread.currentThread().equals(taskThread);
   }
@@ -75,7 +80,10 @@ final class ConnectWorker {
     }
   }
 
-  /** An exactly-once worker reports a skipped record too late, so this looks for itself. */
+  /**
+   * Checks whether Connect has skipped the current record, if that has not reached the producer. An
+   * exactly-once worker reports a skipped record too late.
+   */
   void recordEnds() {
     if (link != null && !link.hasSentRecord()) {
       recordIsUnsent();
@@ -141,7 +149,10 @@ final class ConnectWorker {
     return last != null && last.isSplit();
   }
 
-  /** Connect has sent the rest of an interrupted batch by the time that it polls. */
+  /**
+   * Forgets the last batch. Connect has sent the rest of an interrupted batch by the time that it
+   * polls.
+   */
   void forgetBatch() {
     batch = null;
   }
@@ -161,7 +172,9 @@ final class ConnectWorker {
     return refusal;
   }
 
-  /** Connect closes the producer of a task that it has given up waiting for. */
+  /**
+   * Whether Connect has closed the producer, which it does when it has given up waiting for a task.
+   */
   boolean hasClosedProducer() {
     // The metrics are the weaker evidence, because a predecessor that closes late removes them too.
     return link != null ? link.isClosed() : hadMetrics && Double.isNaN(metrics.errors());

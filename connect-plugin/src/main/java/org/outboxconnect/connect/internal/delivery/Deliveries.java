@@ -10,7 +10,10 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
-/** What has passed this task's SMTs and converters, and what they have skipped. Thread-safe. */
+/**
+ * Tracks what has passed this task's SMTs and converters, and what Connect has skipped.
+ * Thread-safe.
+ */
 final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
@@ -25,14 +28,17 @@ final class Deliveries {
   private volatile Passed passed = Passed.NOTHING;
   private volatile boolean hasEventSinceSkip;
 
-  /** Kafka acknowledges records on one thread. */
+  /**
+   * Notes an acknowledged heartbeat. It needs no lock, because Kafka acknowledges records on one
+   * thread.
+   */
   void heartbeatAcknowledged() {
     if (passed == Passed.NOTHING) {
       passed = Passed.HEARTBEAT;
     }
   }
 
-  /** This runs for every event, so it writes only what changes. */
+  /** Notes an acknowledged event. This runs for every event, so it writes only what changes. */
   void eventAcknowledged(String finalTopic, int partition) {
     if (!hasEventSinceSkip) {
       passed = Passed.EVENT;
@@ -61,7 +67,7 @@ final class Deliveries {
     return !skipped.isEmpty();
   }
 
-  /** Adds a skipped event. For the task's thread. */
+  /** Adds a skipped event. Call it on the task's thread. */
   Observation.Skipped addSkipped(Suspects.Event event, Diagnosis diagnosis) {
     boolean othersPass = hasEventSinceSkip;
     hasEventSinceSkip = false;
@@ -79,7 +85,7 @@ final class Deliveries {
         .filter(last -> last.kind() == Diagnosis.Kind.UNREACHABLE);
   }
 
-  /** Counts from zero again, because the topic is held. */
+  /** Resets the count of a topic's consecutive skipped events, because the topic is held. */
   void beginRow(String topic) {
     skipped.computeIfPresent(topic, (same, skips) -> new Skips(new HashSet<>(), skips.last));
   }

@@ -29,7 +29,10 @@ public final class Delivery {
   private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
   private static final long REPORT_SECONDS = 2;
 
-  /** A topic that was missing or refusing before this time gets another chance. */
+  /**
+   * How long a topic that was missing or refusing is still treated as such by a new task. After
+   * that, it gets another chance.
+   */
   private static final long RECENT_MILLIS = 120_000;
 
   private final ConnectorModel connector;
@@ -40,7 +43,10 @@ public final class Delivery {
   private final @Nullable String heartbeatTopic;
   private final Set<String> quarantineTopics;
 
-  /** False if the settings ask for a failed task instead of parking and holding. */
+  /**
+   * Whether the task recovers from a failure by parking and holding. It is false if the settings
+   * ask for a failed task instead.
+   */
   private final boolean resumes;
 
   private final Deliveries deliveries = new Deliveries();
@@ -122,7 +128,7 @@ public final class Delivery {
 
   private void apply(History history) {
     long recently = outside.ticker().epochMillis() - RECENT_MILLIS;
-    // A probed event goes alone, so that nothing has overtaken it if it has to be parked.
+    // A probed event is sent alone, so that no later event has passed it if it has to be parked.
     gate.isolate(
         record -> isSuspect(record) || probed.contains(record),
         history.topicsWith(History.Fault.REFUSING, recently));
@@ -142,7 +148,9 @@ public final class Delivery {
     return gate;
   }
 
-  /** Empty unless the producer has the interceptor. */
+  /**
+   * Returns the watch over the task's topics. It is empty unless the producer has the interceptor.
+   */
   public Optional<TopicWatch> topics() {
     return worker.link == null ? Optional.empty() : Optional.of(topics);
   }
@@ -182,9 +190,11 @@ public final class Delivery {
   }
 
   /**
-   * With SMTs, only a topic that has stopped an earlier task is known to be a final one. Without
-   * them, such a topic is a reason to ask about all, because the history has room only for some. So
-   * are transactions, from which no restart can take a record away.
+   * Whether a topic may be held, so that the task has to ask Kafka about it. With SMTs, only a
+   * topic that has stopped an earlier task is known to be a record's final topic. Without them, one
+   * such topic makes the task ask about all, because the history has room only for some. A task
+   * that uses transactions also asks about all, because no restart can take a record out of a
+   * transaction.
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
@@ -218,7 +228,7 @@ public final class Delivery {
   /** The records that Connect is to send next, which may be none. */
   @SuppressWarnings("try") // the scope is only closed
   public List<SourceRecord> poll() throws InterruptedException {
-    WriterTrace.leave(); // an interrupted batch has not
+    WriterTrace.leave(); // an interrupted batch has not left the trace
     try (Scope untraced = JavaAgent.untraced()) {
       return nextRecords();
     }
@@ -271,7 +281,7 @@ public final class Delivery {
     }
   }
 
-  /** Connect has stored offsets, or committed a transaction. */
+  /** Notes that Connect has stored offsets, or committed a transaction. */
   public void commit() {
     if (worker.isTaskThread()) {
       gate.endTransaction();

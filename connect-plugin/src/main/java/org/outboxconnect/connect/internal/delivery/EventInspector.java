@@ -17,12 +17,12 @@ public interface EventInspector {
   String topic(SourceRecord record);
 
   /**
-   * The partition that Kafka's default partitioner is expected to choose among so many. Empty if
-   * the record can go to any.
+   * The partition that Kafka's default partitioner is expected to choose, given the number of
+   * partitions. Empty if the record can go to any.
    */
   OptionalInt partition(SourceRecord record, int partitions);
 
-  /** A text that is equal for all events of an aggregate. */
+  /** A string that is equal for all events of an aggregate. */
   String aggregate(SourceRecord record);
 
   /** Whether the record will have no key. */
@@ -35,15 +35,15 @@ public interface EventInspector {
     return null;
   }
 
-  /** For messages. */
+  /** The event's ID, for log and error messages. */
   String eventId(SourceRecord record);
 
-  /** For the policy. */
+  /** The event's topic and ID, by which the policy identifies it. */
   default Suspects.Event nameOf(SourceRecord record) {
     return new Suspects.Event(topic(record), eventId(record));
   }
 
-  /** For messages. */
+  /** Describes the event for log and error messages. */
   default String describe(SourceRecord record) {
     return "event [%s] of about %s bytes for topic [%s]"
         .formatted(eventId(record), size(record), topic(record));

@@ -9,7 +9,9 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /** What a {@link Delivery} needs from the relay whose records it sends. */
 public interface EventSource {
 
-  /** Adds records to the gate, and returns whether that may release some. It can wait briefly. */
+  /**
+   * Adds records to the gate, and returns whether the gate may release some. It can wait briefly.
+   */
   boolean fillGate() throws InterruptedException;
 
   /**

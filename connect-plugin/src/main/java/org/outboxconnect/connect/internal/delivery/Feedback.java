@@ -29,12 +29,12 @@ public final class Feedback {
     this.restarts = restarts;
   }
 
-  /** Through PostgreSQL. */
+  /** Creates the feedback that goes through PostgreSQL. */
   public static Feedback of(Reports reports, RestartChannel channel) {
     return new Feedback(reports::error, reports::quarantined, reports::write, channel::send);
   }
 
-  /** Through another store. */
+  /** Creates the feedback that goes through a store other than PostgreSQL. */
   public static Feedback of(OutboxStore store, StoreRestarts channel) {
     return new Feedback(store::countError, table -> {}, store::writeErrors, channel::send);
   }
@@ -42,7 +42,7 @@ public final class Feedback {
   /**
    * Counts a publish error.
    *
-   * @param cause without payload or secret
+   * @param cause a description that contains no payload or secret
    */
   public void error(String cause) {
     errors.accept(cause);
@@ -66,7 +66,7 @@ public final class Feedback {
     write.run();
   }
 
-  /** Waits only briefly, because Connect is stopping the task. */
+  /** Writes the last reports. It waits only briefly, because Connect is stopping the task. */
   void writeLast() {
     Daemons.runAndWait("outbox-reports", write, LAST_REPORT_MILLIS);
   }

@@ -32,20 +32,26 @@ final class HistoryText {
       Pattern.compile(
           "(STALLED|UNWRITABLE|MISPREDICTED|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
 
-  /** The failures, a diagnosis and pairs of hashes, as 0.6.0 wrote them. */
+  /** Matches the suspects as 0.6.0 wrote them: the failures, a diagnosis and pairs of hashes. */
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
-  /** The request stays until the connector restarts, so its suspects count only for a while. */
+  /**
+   * How long the suspects of a request count. They have to expire, because the request stays until
+   * the connector restarts.
+   */
   private static final long SUSPECT_MILLIS = 600_000;
 
   private static final int MAX_SUSPECTS = 50;
 
-  /** With the windows, the request has to fit a notification. */
+  /**
+   * The length limit of the history's text. Together with the windows, the request has to fit a
+   * notification.
+   */
   private static final int MAX_CHARACTERS = 3_500;
 
   private HistoryText() {}
 
-  /** The oldest notes are left out if there are too many. */
+  /** Converts a history to a request. The oldest notes are left out if there are too many. */
   static RestartRequest write(History history, long nowMillis) {
     List<String> items = new ArrayList<>();
     history.diagnosed().forEach(hash -> items.add("diagnosed-" + hash));
@@ -116,7 +122,9 @@ final class HistoryText {
       }
     }
 
-    /** Up to 0.6.0, a request had only its own reason. */
+    /**
+     * Reads a request of release 0.6.0 or earlier, which had only its own reason and no history.
+     */
     void addReleased(RestartRequest request) {
       switch (request.reason()) {
         case STALLED -> addNotes(request, Fault.STALLED);

@@ -4,7 +4,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which earlier records may still be in flight when an event is sent alone or parked.
+ * Decides which earlier records may still be in flight when an event is sent alone or parked.
  *
  * <p>A heartbeat always may. An event of the same topic never may, because a refusal names only its
  * topic. Nor may an event of the same aggregate, which could then be stored behind the parked one.

@@ -36,7 +36,7 @@ final class ProbeThread {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | RejectedExecutionException | TimeoutException reportedByTheJob) {
-      // The job has told its caller what holds if it ends early.
+      // The job has already given its caller the result that applies if it ends early.
     }
   }
 

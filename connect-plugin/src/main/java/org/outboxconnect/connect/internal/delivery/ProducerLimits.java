@@ -10,7 +10,10 @@ import java.util.Map;
 record ProducerLimits(
     boolean hashesKeys, long batchBytes, long maxRequestBytes, long deliveryTimeoutMillis) {
 
-  /** What Connect gives the producer of a source task, so that it retries for 24 days. */
+  /**
+   * The delivery timeout that Connect gives the producer of a source task, so that it retries for
+   * 24 days.
+   */
   private static final long LONGEST_TIMEOUT_MILLIS = Integer.MAX_VALUE;
 
   static final ProducerLimits DEFAULTS = of(Map.of());
@@ -29,7 +32,10 @@ record ProducerLimits(
     return deliveryTimeoutMillis < LONGEST_TIMEOUT_MILLIS;
   }
 
-  /** The producer has already validated its settings. */
+  /**
+   * Reads a numeric setting without checking it, because the producer has already validated its
+   * settings.
+   */
   private static long number(Map<String, ?> settings, String key, long byDefault) {
     String text = text(settings, key);
     return text.isEmpty() ? byDefault : Long.parseLong(text);

@@ -25,7 +25,10 @@ public final class ProducerLink implements AutoCloseable {
 
     private Claim() {}
 
-    /** Null until the task starts, and if its producer has no {@code OutboxInterceptor}. */
+    /**
+     * Returns the producer's link. It is null until the task starts, and if the producer has no
+     * {@code OutboxInterceptor}.
+     */
     @Nullable ProducerLink link() {
       return link;
     }
@@ -126,7 +129,10 @@ public final class ProducerLink implements AutoCloseable {
     return refusal;
   }
 
-  /** The errors of a new batch do not explain records that were dropped earlier. */
+  /**
+   * Stops waiting for the error of an unexplained refusal. The errors of a new batch do not explain
+   * records that were dropped earlier.
+   */
   void batchBegins() {
     unexplained = null;
   }
@@ -136,7 +142,10 @@ public final class ProducerLink implements AutoCloseable {
     return Refusal.of(unreported);
   }
 
-  /** Unlike the errors of a producer that Connect has closed, an outage comes from Kafka. */
+  /**
+   * Whether the unreported error is an outage. Unlike the errors of a producer that Connect has
+   * closed, an outage comes from Kafka.
+   */
   boolean hasFailedInOutage() {
     Exception error = unreported;
     return error != null
@@ -144,14 +153,16 @@ public final class ProducerLink implements AutoCloseable {
         && Refusal.of(error).isOutage();
   }
 
-  /** The first that fails the task. The other records of its batch have errors of their own. */
+  /**
+   * The first refusal that fails the task. The other records of its batch have errors of their own.
+   */
   @Nullable Refused refused() {
     return refused;
   }
 
   /**
-   * What a partitioner, for example, has thrown. The other errors are Kafka's, or a closed
-   * producer's.
+   * The unreported error if it comes from code inside the producer, such as a partitioner. It is
+   * null for Kafka's errors, and for those of a closed producer.
    */
   @Nullable Exception ownFailure() {
     Exception error = unreported;

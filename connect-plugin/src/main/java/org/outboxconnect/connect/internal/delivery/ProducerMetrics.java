@@ -12,7 +12,10 @@ import javax.management.ObjectName;
 @FunctionalInterface
 interface ProducerMetrics {
 
-  /** NaN if the producer has no JMX reporter, or another client ID than expected. */
+  /**
+   * Reads a metric. It is NaN if the producer has no JMX reporter, or another client ID than
+   * expected.
+   */
   double value(String name);
 
   default double errors() {
@@ -37,7 +40,7 @@ interface ProducerMetrics {
     return ofBean("kafka.producer:type=producer-metrics,client-id=", id);
   }
 
-  /** Any bean whose name ends with a value that a user has chosen. */
+  /** Reads the metrics of any MBean whose name ends with a value that a user has chosen. */
   static ProducerMetrics ofBean(String prefix, String id) {
     String bean = prefix + (id.matches("[\\w%. \t-]*") ? id : ObjectName.quote(id));
     return name -> {

@@ -16,7 +16,7 @@ public final class Receipt {
 
   private final @Nullable SendGate gate;
 
-  /** How many records the gate had with the batch. */
+  /** How many records had been added to the gate, up to and including the batch. */
   private final long end;
 
   private final List<SourceRecord> batch;

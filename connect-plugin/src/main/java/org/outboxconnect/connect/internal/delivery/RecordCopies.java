@@ -51,7 +51,10 @@ final class RecordCopies {
     copy.headers().forEach(record.headers()::add);
   }
 
-  /** The relays' keys and values are structs, bytes or immutable. */
+  /**
+   * Restores a key or a value in place. The relays' keys and values are structs, bytes or
+   * immutable.
+   */
   private static void restoreContent(@Nullable Object changed, @Nullable Object before) {
     if (changed instanceof Struct struct && before instanceof Struct original) {
       copyFields(original, struct);

@@ -13,7 +13,10 @@ final class Resending {
   private static final long MIN_PAUSE_MILLIS = 2_000;
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
-  /** The pause stays short for the five minutes that Connect waits for a lost worker by default. */
+  /**
+   * The pause is the message's age divided by this. It thus stays short for the five minutes that
+   * Connect waits for a lost worker by default.
+   */
   private static final int AGE_PER_PAUSE = 100;
 
   private final Ticker ticker;
@@ -30,12 +33,15 @@ final class Resending {
     return new Resending(ticker, Duration.ofDays(1));
   }
 
-  /** A lost answer costs at most another restart. */
+  /**
+   * Returns the schedule for an answer, which ends after a minute. A lost answer costs at most
+   * another restart.
+   */
   static Resending ofAnswer(Ticker ticker) {
     return new Resending(ticker, Duration.ofMinutes(1));
   }
 
-  /** From the beginning of one attempt to that of the next. */
+  /** The time from the beginning of one attempt to that of the next. */
   long pauseMillis() {
     return Math.max(MIN_PAUSE_MILLIS, Math.min(age().toMillis() / AGE_PER_PAUSE, MAX_PAUSE_MILLIS));
   }

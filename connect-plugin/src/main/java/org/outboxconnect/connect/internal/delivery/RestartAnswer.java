@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
  * releases ignore it.
  *
  * @param requestMillis the time of the request in the tasks' settings, or 0 without one
- * @param restartId as in the tasks' settings, or 0 if a connector of 0.7.0 has restarted them
+ * @param restartId the restart's ID in the tasks' settings, or 0 if a connector of 0.7.0 has
+ *     restarted them
  * @param tasks one bit for each task's index
  */
 record RestartAnswer(long requestMillis, long restartId, long tasks) {
@@ -29,7 +30,7 @@ record RestartAnswer(long requestMillis, long restartId, long tasks) {
         : Optional.empty();
   }
 
-  /** Empty for anything but the result of {@link #text}. */
+  /** Parses an answer. The result is empty for anything but the output of {@link #text}. */
   static Optional<RestartAnswer> parse(String text) {
     Matcher form = FORM.matcher(text);
     return form.matches()

@@ -34,12 +34,16 @@ public final class RestartChannel implements AutoCloseable {
   private static final int WAITS_PER_PING = 20;
   private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
-  /** The sender stays connected for this long, so the listener can look up its role. */
+  /**
+   * How long a sender waits for the reply. It stays connected meanwhile, so the listener can look
+   * up its role.
+   */
   private static final int REPLY_SECONDS = 2;
 
   /**
-   * Lets the sender stop repeating its message. A request that stands gets it only after the tasks
-   * have answered, because the connector's worker can die before that. 0.7.0 replies at once.
+   * The prefix of the reply that lets a sender stop repeating its message. A standing request gets
+   * it only after the tasks have answered, because the connector's worker can die before that.
+   * Release 0.7.0 replies at once.
    */
   private static final String RECEIVED = "received ";
 
@@ -57,7 +61,7 @@ public final class RestartChannel implements AutoCloseable {
   private final AtomicLong requests = new AtomicLong();
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  /** Does not connect yet. */
+  /** Creates the channel, without connecting yet. */
   public RestartChannel(Map<String, String> settings, Connections connections) {
     this.connector = String.valueOf(settings.get("name"));
     this.channel = "outbox_restart_" + Integer.toHexString(connector.hashCode());
@@ -123,12 +127,15 @@ public final class RestartChannel implements AutoCloseable {
     }
   }
 
-  /** Any role can send a notification. */
+  /** Whether the sending process has the connector's own role. Any role can send a notification. */
   private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
     return !Queries.query(connection, IS_OWN_ROLE, row -> true, pid).isEmpty();
   }
 
-  /** Returns at once, and repeats the request until it is answered or the task sends another. */
+  /**
+   * Sends a request in the background, and repeats it until it is answered or the task sends
+   * another.
+   */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();
     String text = request.standing().text();
@@ -152,7 +159,9 @@ public final class RestartChannel implements AutoCloseable {
                             .until(() -> notifies(text, RECEIVED + text))));
   }
 
-  /** Returns false if the message has to be sent again. */
+  /**
+   * Sends a message, and waits for its reply. Returns false if the message has to be sent again.
+   */
   private boolean notifies(String message, String reply) {
     try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * What a task tells its successor. It reaches the connector as text, and the successor as a task
  * setting.
  *
- * @param atMillis makes each request a new configuration, which is what restarts a task
+ * @param atMillis the time of the request. It makes each request a new configuration, which is what
+ *     restarts a task
  * @param topics items that are separated by commas; see {@link HistoryText}
  * @param windows the most bytes in flight, by topic
  */
@@ -21,10 +22,13 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   static final String KEY = "task.restart.request";
   static final RestartRequest NONE = new RestartRequest(Reason.NEW_PRODUCER, 0, "", Map.of());
 
-  /** A notification has at most 8,000 bytes. */
+  /** The length limit of the list of windows. A notification has at most 8,000 bytes. */
   private static final int MAX_WINDOW_CHARACTERS = 3_500;
 
-  /** Without a dollar sign, which Connect would hand to a config provider. */
+  /**
+   * The format of a request's text. It allows no dollar sign, which Connect would hand to a config
+   * provider.
+   */
   private static final Pattern FORM =
       Pattern.compile(
           "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
@@ -34,7 +38,10 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
-  /** Tasks write only the first two. The others are those of 0.6.0 and earlier. */
+  /**
+   * Why a task asks for a restart. Tasks write only the first two reasons. The others are those of
+   * 0.6.0 and earlier.
+   */
   enum Reason {
     NEW_PRODUCER,
     METRICS,
@@ -44,7 +51,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
     FAILED
   }
 
-  /** Returns {@link #NONE} for anything but the result of {@link #text}. */
+  /** Parses a request. Returns {@link #NONE} for anything but the output of {@link #text}. */
   static RestartRequest parse(@Nullable String text) {
     Matcher form = FORM.matcher(String.valueOf(text));
     if (!form.matches()) {
@@ -64,7 +71,10 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
     return new RestartRequest(reason, atMillis, topics + STANDS, windows);
   }
 
-  /** False for the request of a task of 0.7.0, whose successor is unlikely to answer. */
+  /**
+   * Whether the request is repeated until it is answered. That is false for the request of a task
+   * of 0.7.0, whose successor is unlikely to answer.
+   */
   boolean stands() {
     return topics.endsWith(STANDS);
   }

@@ -58,7 +58,8 @@ public final class SendGate {
 
   /**
    * @param windows the most bytes in flight, by topic
-   * @param quarantineTopics what these accept says nothing about an event's own topic
+   * @param quarantineTopics the topics whose acceptance of a record says nothing about its event's
+   *     own topic
    * @param enabled false passes all records through
    */
   SendGate(
@@ -100,12 +101,15 @@ public final class SendGate {
     }
   }
 
-  /** Whether none of the first records that were added is waiting or in flight. */
+  /**
+   * Whether the given number of first records are all settled, so that none is waiting or in
+   * flight.
+   */
   synchronized boolean hasSettled(long records) {
     return hasReleased(records) && isNoneOfFirst(records, inFlight.oldest());
   }
 
-  /** The same, but heartbeats may still be in flight. */
+  /** Like {@link #hasSettled(long)}, but heartbeats may still be in flight. */
   synchronized boolean hasSettledEvents(long records) {
     return hasReleased(records) && isNoneOfFirst(records, inFlight.oldestEvent());
   }
@@ -129,7 +133,10 @@ public final class SendGate {
     return entry == null || entry.number >= records;
   }
 
-  /** If false, records are settled only once per transaction interval. */
+  /**
+   * Whether the gate learns each record's outcome promptly. If false, records are settled only once
+   * per transaction interval.
+   */
   public boolean tracksOutcomes() {
     return enabled;
   }
@@ -212,7 +219,10 @@ public final class SendGate {
     return neighbours.areUnrelated(inFlight.eventsBefore(entry), entry.record, inspector);
   }
 
-  /** A heartbeat is never doubtful, because nothing depends on its order. */
+  /**
+   * Whether a record has to be sent alone, because it may fail. A heartbeat is never doubtful,
+   * because nothing depends on its order.
+   */
   private boolean isDoubtful(Entry entry) {
     return enabled
         && !entry.isHeartbeat

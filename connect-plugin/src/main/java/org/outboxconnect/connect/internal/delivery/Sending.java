@@ -17,7 +17,10 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 /** Hands the records of a poll to Connect, and follows each until it has an outcome. */
 final class Sending implements Batch.Follower {
 
-  /** Connect waits 5 seconds for a task to stop. */
+  /**
+   * How long the task waits for the outcome of a record that was sent alone. Connect waits only 5
+   * seconds for a task to stop.
+   */
   private static final long OUTCOME_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private static final String OUTAGE_HINT =
@@ -80,7 +83,10 @@ final class Sending implements Batch.Follower {
     return batch;
   }
 
-  /** The gate releases a suspect alone. */
+  /**
+   * Asks the policy what to do with a record that the gate has released alone, as it does with
+   * every suspect.
+   */
   private Action beforeSending(SourceRecord alone) {
     long seconds = TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - startNanos);
     return supervisor
@@ -159,7 +165,10 @@ final class Sending implements Batch.Follower {
     gate.takeBack(count);
   }
 
-  /** This is the task's only chance to throw an error that names the refused event. */
+  /**
+   * Throws if Kafka has refused the record that was sent alone. This is the task's only chance to
+   * throw an error that names the refused event.
+   */
   @Override
   public void batchEnds() {
     SourceRecord alone = gate.alone();
@@ -177,7 +186,9 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * The producer frees a record's buffer after its callback, so a reported outcome is in by then.
+   * Waits for the outcome of the record that was sent alone, and returns whether Kafka has refused
+   * it without a report. The producer frees a record's buffer after its callback, so any reported
+   * outcome has arrived once the buffer is empty.
    */
   private boolean awaitRefusal() {
     long deadline = ticker.nanos() + OUTCOME_NANOS;
@@ -198,8 +209,8 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Connect reports a record in flight without metadata. A skipped one is settled at its end, and
-   * one that was dropped after a probe is never settled.
+   * Handles a record in flight that Connect reports without metadata. A skipped record is settled
+   * later, in {@link #recordEnds}, and one that was dropped after a probe is never settled.
    */
   void unsent(SourceRecord record) {
     worker.recordIsUnsent();

@@ -148,7 +148,10 @@ final class StallMeter {
             worker.producerLimits().deliveryTimeoutMillis()));
   }
 
-  /** Describing the topics would block for a long time while the brokers are unreachable. */
+  /**
+   * Describes the topics, but only after a background probe has shown that the brokers answer.
+   * Describing them would block for a long time while the brokers are unreachable.
+   */
   private void askKafka(Set<String> inFlight, @Nullable String blockedIn) {
     CompletableFuture<?> last = probe;
     if (last != null && !last.isDone()) {
@@ -201,7 +204,10 @@ final class StallMeter {
         settings == null || settings.maxBytes() < worker.producerLimits().batchBytes());
   }
 
-  /** An offline partition does not block the thread, because its topic is in the metadata. */
+  /**
+   * Returns the missing topic for which the task's thread is blocked, or null. An offline partition
+   * does not block the thread, because its topic is in the metadata.
+   */
   private @Nullable String awaitedTopic(String ofOldest, @Nullable String blockedIn) {
     if (worker.link == null) {
       return worker.isWaitingForMetadata() ? ofOldest : null;

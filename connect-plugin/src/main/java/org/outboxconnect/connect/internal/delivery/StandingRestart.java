@@ -26,12 +26,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class StandingRestart {
 
-  /** Connect restarts a task, also a failed one, when its configuration changes. */
+  /**
+   * The task setting that identifies a restart. Connect restarts a task, also a failed one, when
+   * its configuration changes.
+   */
   static final String ID_KEY = "task.restart.id";
 
   private static final Logger LOG = LoggerFactory.getLogger(StandingRestart.class);
 
-  /** A restart can take this long, because Connect waits five seconds for a stuck task. */
+  /**
+   * The shortest pause before a restart is repeated. A restart can take this long, because Connect
+   * waits five seconds for a stuck task.
+   */
   private static final long MIN_PAUSE_MILLIS = 10_000;
 
   private static final long MAX_PAUSE_MILLIS = 60_000;
@@ -39,7 +45,10 @@ public final class StandingRestart {
   /** Between those limits, the pause is the restart's age divided by this. */
   private static final int AGE_PER_PAUSE = 10;
 
-  /** Longer than the database keeps the session of a task whose worker has died. */
+  /**
+   * How long the database must show the silent tasks as present before that counts as their answer.
+   * It is longer than the database keeps the session of a task whose worker has died.
+   */
   private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
 
   private static final int REMEMBERED_REQUESTS = 256;
@@ -91,7 +100,7 @@ public final class StandingRestart {
   private long id;
 
   /**
-   * Restarts nothing yet.
+   * Creates the instance, without restarting anything yet.
    *
    * @param reconfigure makes Connect ask for the tasks' settings
    */
@@ -102,7 +111,10 @@ public final class StandingRestart {
     this.presence = presence;
   }
 
-  /** What to add to the settings of each of so many tasks. It never blocks Connect's thread. */
+  /**
+   * Returns what to add to the settings of each task, and notes the number of tasks. It never
+   * blocks Connect's thread.
+   */
   public Map<String, String> settingsOfTasks(int count) {
     taskCount = count;
     return settings;

@@ -24,7 +24,7 @@ public final class StoreRestarts implements AutoCloseable {
   private static final int POLL_SECONDS = 2;
 
   private interface Attempt {
-    /** Returns false if it has to be repeated. */
+    /** Makes one attempt, and returns false if it has to be repeated. */
     boolean run() throws StoreException;
   }
 
@@ -34,7 +34,7 @@ public final class StoreRestarts implements AutoCloseable {
   private final AtomicLong requests = new AtomicLong();
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  /** Does not connect yet. */
+  /** Creates the channel, without connecting yet. */
   public StoreRestarts(Map<String, String> settings, OutboxStore store) {
     this.connector = String.valueOf(settings.get("name"));
     this.store = store;
@@ -61,7 +61,7 @@ public final class StoreRestarts implements AutoCloseable {
         });
   }
 
-  /** Empty if the store cannot be read. */
+  /** Reads the last message. The result is empty if the store cannot be read. */
   private Optional<String> read() {
     try {
       return Optional.of(lastMessage());
@@ -74,7 +74,7 @@ public final class StoreRestarts implements AutoCloseable {
     }
   }
 
-  /** An empty string if it is for another connector. */
+  /** Returns the store's last message, or an empty string if there is none for this connector. */
   private String lastMessage() throws StoreException {
     return store
         .lastPost()
@@ -84,7 +84,8 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /**
-   * Nothing replaces a request of 0.7.0, so one that precedes the connector was for other tasks.
+   * Passes a request or an answer to the restart. A request of 0.7.0 that precedes the connector is
+   * ignored: nothing replaces such a request, so it was meant for other tasks.
    */
   private static void take(String message, boolean precedesConnector, StandingRestart restart) {
     RestartRequest request = RestartRequest.parse(message);
@@ -95,7 +96,9 @@ public final class StoreRestarts implements AutoCloseable {
     Daemons.repeatable(restart::repeatIfDue).run();
   }
 
-  /** Returns at once, and keeps the request in the store until it is answered or replaced. */
+  /**
+   * Posts a request in the background, and keeps it in the store until it is answered or replaced.
+   */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();
     RestartRequest standing = RestartRequest.parse(request.standing().text()); // as it is read
@@ -141,7 +144,10 @@ public final class StoreRestarts implements AutoCloseable {
     return false;
   }
 
-  /** The task may have stopped, and closed its store, so each attempt closes it again. */
+  /**
+   * Repeats an attempt in the background. The task may have stopped and closed its store, so each
+   * attempt closes the store again.
+   */
   private void resend(Resending resending, Attempt attempt) {
     start(() -> resending.until(() -> isLast(attempt)));
   }

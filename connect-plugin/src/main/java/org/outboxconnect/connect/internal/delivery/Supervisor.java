@@ -58,7 +58,10 @@ final class Supervisor {
     return history;
   }
 
-  /** Kafka acknowledges records on one thread. */
+  /**
+   * Updates the history after a delivered event. It needs no lock, because Kafka acknowledges
+   * records on one thread.
+   */
   void delivered(Suspects.Event event) {
     history = history.afterDelivery(event);
   }

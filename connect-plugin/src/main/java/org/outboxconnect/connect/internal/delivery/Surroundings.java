@@ -22,10 +22,10 @@ record Surroundings(
 
   /** Runs work in the background. */
   interface Timers {
-    /** Until it is closed. */
+    /** Runs work at this interval until the timers are closed. */
     void repeat(long seconds, Runnable work);
 
-    /** Also after it is closed. */
+    /** Runs work once after a delay, even if the timers have been closed by then. */
     void once(long afterSeconds, Runnable work);
 
     void close();

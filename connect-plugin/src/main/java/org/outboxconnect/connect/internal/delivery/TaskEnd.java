@@ -26,7 +26,10 @@ record TaskEnd(
     static final Cause NONE = new Cause(Observation.NOTHING, null);
   }
 
-  /** Asks Kafka, and tries the failed record again, so it can block. */
+  /**
+   * Finds the cause of the task's end. It can block, because it asks Kafka and tries the failed
+   * record again.
+   */
   Cause find(Sending sending, Passed passed, EventSource source) {
     ConnectWorker worker = outside.worker();
     ProducerLink link = worker.link;
@@ -55,7 +58,11 @@ record TaskEnd(
     return new Cause(atRecord(unfinished, diagnosis, passed, source), unfinished);
   }
 
-  /** An exactly-once worker commits what it has sent before it stops a healthy task. */
+  /**
+   * Whether the task has failed to commit a Kafka transaction. Records that are still in flight
+   * show that, because an exactly-once worker commits what it has sent before it stops a healthy
+   * task.
+   */
   private boolean hasFailedToCommit() {
     ConnectWorker worker = outside.worker();
     return worker.usesTransactions()

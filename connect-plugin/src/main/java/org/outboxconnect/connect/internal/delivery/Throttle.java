@@ -5,7 +5,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Recognizes the pause that a quota imposes after a request. It can last minutes, which is longer
- * than the producer's metrics remember it. For one thread.
+ * than the producer's metrics remember it. Not thread-safe.
  */
 final class Throttle {
 
@@ -22,7 +22,10 @@ final class Throttle {
     this.producer = producer;
   }
 
-  /** Retries and split batches use up the quota too, but a pause after those is part of a stall. */
+  /**
+   * Whether a quota is pausing the producer now. Retries and split batches use up the quota too,
+   * but a pause after those is part of a stall.
+   */
   boolean isPausing(long nowMillis) {
     double sent = producer.value("record-send-total") - producer.value("record-retry-total");
     double splitsBefore = splits;

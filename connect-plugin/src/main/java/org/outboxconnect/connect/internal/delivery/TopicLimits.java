@@ -18,10 +18,12 @@ final class TopicLimits {
   /** Unless the task parks, every topic is assumed to accept a record of this size. */
   static final int SMALL = 1_024;
 
-  /** Allows for the headers and framing that a record gets later. */
+  /** The bytes that are allowed for the headers and framing that a record gets later. */
   static final int OVERHEAD = 256;
 
-  /** Allows for further headers, such as those of CloudEvents. */
+  /**
+   * A larger allowance in bytes, which also covers further headers, such as those of CloudEvents.
+   */
   private static final int MOST_OVERHEAD = 4_096;
 
   private static final int MAX_TOPICS = 10_000;
@@ -29,13 +31,16 @@ final class TopicLimits {
   /** Every topic is assumed to accept a timestamp that is this close to the present. */
   private static final long RECENT_MILLIS = 60_000;
 
-  /** More records than a refused batch, or an aborted transaction, has before the culprit. */
+  /**
+   * How many records of a refusing topic are sent alone. That is more than a refused batch, or an
+   * aborted transaction, has before the culprit.
+   */
   private static final int SUSPECTS = 10_000;
 
   /**
    * The properties of a record that a topic can object to.
    *
-   * @param topic null if nothing makes it matter
+   * @param topic null if no limit of the topic can concern the record
    * @param ageMillis negative for a timestamp in the future
    */
   record Shape(@Nullable String topic, long size, boolean isKeyless, long ageMillis) {}
@@ -70,13 +75,16 @@ final class TopicLimits {
     watch = facts;
   }
 
-  /** These topics have refused one of several records in flight, which has yet to be found. */
+  /**
+   * Sends the next records of these topics alone. Each has refused one of several records in
+   * flight, which has yet to be found.
+   */
   void distrust(List<String> topics) {
     topics.forEach(topic -> refusing.put(topic, SUSPECTS));
     hasRefusingTopics = !topics.isEmpty();
   }
 
-  /** Thread-safe. */
+  /** Returns the properties of a record that its topic can object to. Thread-safe. */
   Shape shapeOf(SourceRecord record, EventInspector inspector) {
     long size = inspector.size(record);
     boolean isKeyless = inspector.isKeyless(record);
@@ -119,7 +127,9 @@ final class TopicLimits {
   }
 
   /**
-   * Tests only each doubling. Otherwise a relay that falls behind would send every record alone.
+   * Whether a timestamp is more than twice as far from the present as any that the topic has
+   * accepted. Only each doubling is tested, because a relay that falls behind would otherwise send
+   * every record alone.
    */
   private static boolean isUnusualTime(Shape shape, Accepted so) {
     long proven = shape.ageMillis < 0 ? so.leadMillis : so.ageMillis;

@@ -77,7 +77,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   private volatile long silentUntilNanos;
 
   /**
-   * Does not connect yet.
+   * Creates the watch, without connecting yet.
    *
    * @param onChange gets each topic whose settings or access have changed
    */
@@ -104,7 +104,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * A missing topic counts as such only after {@link #notCreated}, because a send may create it.
+   * Returns whether a topic can be written to. A missing topic counts as such only after {@link
+   * #notCreated}, because a send may create it.
    */
   public TopicAccess access(String topic) {
     TopicAccess concluded = known(topic).access;
@@ -153,7 +154,10 @@ public final class TopicWatch implements ExistingTopics.Source {
         topic, (isFresh ? known(topic).facts : ask(topic)).settings(), format, value, original);
   }
 
-  /** Counts only the value's bytes, so that it never predicts a refusal that would not happen. */
+  /**
+   * Returns the limit of the topic that a record violates, or null. For the size, it counts only
+   * the value's bytes, so that it never predicts a refusal that would not happen.
+   */
   private @Nullable Violation refusal(
       String topic,
       @Nullable Settings settings,
@@ -197,7 +201,10 @@ public final class TopicWatch implements ExistingTopics.Source {
         && Math.abs(ageMillis) - certainty * Math.min(SKEW_MILLIS, limit / 10) > limit;
   }
 
-  /** Null unless they are known and decide about the task's records. It does not block. */
+  /**
+   * Returns a topic's settings, or null unless they are known and apply to the task's records. It
+   * does not block.
+   */
   @Nullable Settings settings(String topic) {
     Known last = known.get(topic);
     return last == null || !predicts ? null : last.facts.settings();

@@ -27,7 +27,7 @@ public final class WorkerSetup {
   /**
    * The task's place in its worker.
    *
-   * @param index among the connector's tasks
+   * @param index the task's index among the connector's tasks
    */
   public record Task(Map<String, String> settings, int index, SourceTaskContext context) {}
 
@@ -94,7 +94,7 @@ public final class WorkerSetup {
     context.offsetStorageReader().offset(Map.of("outbox", "probe"));
   }
 
-  /** None starts before it has work. */
+  /** The background threads of a task. None starts before it has work. */
   private static final class Threads implements Surroundings.Timers {
     final ScheduledExecutorService watchers;
     final ExecutorService probes;

@@ -50,7 +50,10 @@ public final class WriterTrace {
     }
   }
 
-  /** Takes a record's final headers. It has no effect on the threads of other connectors. */
+  /**
+   * Makes the trace context in a record's final headers current. It has no effect on the threads of
+   * other connectors.
+   */
   public static void enter(Headers headers) {
     WriterTrace trace = OF_TASK.get();
     if (trace == null) {
@@ -69,7 +72,10 @@ public final class WriterTrace {
     }
   }
 
-  /** Keeps the task's own queries, which follow the send, out of the writer's trace. */
+  /**
+   * Leaves the writer's trace, so that the task's own queries, which follow the send, stay out of
+   * it.
+   */
   static void leave() {
     WriterTrace trace = OF_TASK.get();
     while (trace != null && !trace.scopes.isEmpty()) {
@@ -82,7 +88,10 @@ public final class WriterTrace {
     }
   }
 
-  /** Connect reuses the thread for other tasks. */
+  /**
+   * Removes the tracing state from the calling thread, because Connect reuses the thread for other
+   * tasks.
+   */
   static void stop() {
     leave();
     OF_TASK.remove();

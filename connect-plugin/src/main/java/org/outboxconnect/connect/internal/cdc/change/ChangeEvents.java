@@ -60,7 +60,10 @@ public final class ChangeEvents {
           .field("ts_ms", Schema.INT64_SCHEMA)
           .build();
 
-  /** The SMTs cache by the identity of a schema, so keep it while the table is unchanged. */
+  /**
+   * A table with the schema of its change events. Reuse the instance while the table is unchanged,
+   * because the SMTs cache by the identity of a schema.
+   */
   public record Table(
       String schema, String name, List<ColumnType> types, String topic, Schema envelope) {}
 
@@ -79,7 +82,7 @@ public final class ChangeEvents {
   /**
    * Describes a table.
    *
-   * @param types in the order of a row's values
+   * @param types the column types, in the order of a row's values
    */
   public Table table(
       String schema, String name, Map<String, ColumnType> types, Map<String, Column> columns) {
@@ -109,12 +112,15 @@ public final class ChangeEvents {
     return new Table(schema, name, types, topic, envelope);
   }
 
-  /** A streamed row. */
+  /** Creates the change event of a streamed row. */
   public SourceRecord insert(Table table, @Nullable Object[] values, Position position) {
     return row(table, values, streamed(table.schema, table.name, position), position);
   }
 
-  /** A row that was read from its table, and has no position of its own. */
+  /**
+   * Creates the change event of a row that was read from its table. The row has no position of its
+   * own, so it repeats the previous one.
+   */
   public SourceRecord fallbackRow(Table table, @Nullable Object[] values, Position previous) {
     return row(
         table, values, source(table.schema, table.name, System.currentTimeMillis()), previous);
@@ -131,7 +137,7 @@ public final class ChangeEvents {
     return record.valueSchema() == HEARTBEAT_VALUE;
   }
 
-  /** The record that Debezium's own heartbeat would be. */
+  /** Creates a heartbeat record in the form of Debezium's own. */
   public SourceRecord heartbeat(Position position) {
     return new SourceRecord(
         partition,
@@ -145,8 +151,9 @@ public final class ChangeEvents {
   }
 
   /**
-   * Debezium makes every column optional if it cannot find the table. This returns the envelope
-   * that it would have given the outbox, or the same one if the table was found.
+   * Returns the envelope that Debezium would have given an outbox if it had found the table.
+   * Debezium makes every column optional if it cannot find the table. If it did, this returns the
+   * same envelope.
    */
   public static Schema withOutboxColumns(Schema envelope) {
     Schema row = envelope.field("after").schema();
@@ -170,7 +177,7 @@ public final class ChangeEvents {
     return changed.build();
   }
 
-  /** The same insert, with an envelope from {@link #withOutboxColumns}. */
+  /** Copies an insert into an envelope from {@link #withOutboxColumns}. */
   public static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
     return insert.newRecord(
         insert.topic(),

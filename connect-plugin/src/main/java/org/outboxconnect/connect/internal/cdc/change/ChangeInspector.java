@@ -32,13 +32,16 @@ public final class ChangeInspector implements EventInspector {
 
   private static final List<String> SENT_COLUMNS = List.of("aggregate_id", "event_type", "headers");
 
-  /** For a message that {@code ChangeFilter} has left to the SMT, which parses all of it. */
+  /**
+   * Finds the ID and aggregate type at the start of a message that {@code ChangeFilter} has left to
+   * the SMT, which parses all of it.
+   */
   private static final Pattern MESSAGE_START =
       Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
 
   private static final int MESSAGE_START_BYTES = 320;
 
-  /** A message's ID, member names and punctuation. */
+  /** The bytes that a message needs for its ID, member names and punctuation. */
   private static final int MESSAGE_FRAME_BYTES = 121;
 
   private static final Pattern NOT_IN_NAMES = Pattern.compile("[^\\w.-]");
@@ -157,7 +160,10 @@ public final class ChangeInspector implements EventInspector {
         : SendTimes.timestamp(envelope.original(), new RecordHeaders(record.headers()));
   }
 
-  /** Null until the task has noted the record's format. */
+  /**
+   * Returns the envelope in the record's payload, or null if it has none. The result is also null
+   * until the task has noted the record's format.
+   */
   @SuppressWarnings("ReferenceEquality") // comparing records costs more than parsing one
   @Nullable Envelope envelopeOf(SourceRecord record) {
     PayloadFormat format = PayloadMarker.inRecord(record.headers());
@@ -188,7 +194,10 @@ public final class ChangeInspector implements EventInspector {
     }
   }
 
-  /** A malformed message is none, however it begins: the guard must see it. */
+  /**
+   * Whether the record is a test event. A malformed message never counts as one, however it begins,
+   * because the guard must see it.
+   */
   public static boolean isTestEvent(SourceRecord record) {
     return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))
         && LogicalMessage.forOutbox(record).map(message -> message.row().isPresent()).orElse(true);

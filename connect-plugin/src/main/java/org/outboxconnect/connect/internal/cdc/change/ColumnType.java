@@ -41,7 +41,7 @@ public enum ColumnType {
   private static final Pattern COMPUTED =
       Pattern.compile("(?i)\\(?[\\w.]+\\(|(current_time|current_date|localtime)\\w*$");
 
-  /** A new builder, of a required value without a default. */
+  /** Returns a new schema builder for a required value of this type, without a default. */
   SchemaBuilder schema() {
     return switch (this) {
       case TEXT, OTHER -> SchemaBuilder.string();
@@ -110,7 +110,7 @@ public enum ColumnType {
         .orElse(OTHER);
   }
 
-  /** By the driver's name for it. */
+  /** Returns the type for a name that the JDBC driver reports. */
   public static ColumnType withName(String name) {
     return switch (name) {
       case "text", "bpchar", "varchar" -> TEXT;
@@ -153,7 +153,10 @@ public enum ColumnType {
         : value.toString();
   }
 
-  /** Infinity and years outside 1 to 9999 stay as they are, and the guard rejects them. */
+  /**
+   * Converts PostgreSQL's text of a timestamp to ISO 8601. Infinity and years outside 1 to 9999
+   * stay as they are, and the guard rejects them.
+   */
   private static String isoTime(String text) {
     int space = WHOLE_SECOND.indexOf('T');
     if (!text.endsWith(UTC) || text.indexOf(' ') != space) {

@@ -2,7 +2,7 @@ package org.outboxconnect.connect.internal.cdc.change;
 
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** A row of {@code outbox_fallback}: it marks an outbox row that no slot may have. */
+/** A row of {@code outbox_fallback}. It marks an outbox row that may be missing from every slot. */
 public record Flag(Table table, long lsn, long position, String id) {
 
   /**

@@ -34,12 +34,18 @@ public final class PayloadFormats {
     this.inspector = new ChangeInspector(settings);
   }
 
-  /** False for an event for which {@link #note} throws. */
+  /**
+   * Whether the connector's converter can publish the event's payload format. If not, {@link #note}
+   * throws.
+   */
   public boolean isCarried(SourceRecord record) {
     return carriesBytes || HeaderSet.formatOf(headersOf(record)) == PayloadFormat.JSON;
   }
 
-  /** Throws for an event that the connector's converter would publish as its stored text. */
+  /**
+   * Adds the notes to the record's headers. Throws for an event that the connector's converter
+   * would publish as its stored text.
+   */
   public void note(SourceRecord record) {
     String headers = headersOf(record);
     PayloadFormat format = HeaderSet.formatOf(headers);
@@ -64,7 +70,10 @@ public final class PayloadFormats {
     }
   }
 
-  /** The column, unless it is known to name no format. */
+  /**
+   * Returns the event's column {@code headers}. It can return null instead if that is known to name
+   * no format.
+   */
   private static @Nullable String headersOf(SourceRecord record) {
     if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {
       return ChangeInspector.field(row, "headers") instanceof String headers ? headers : null;
@@ -76,7 +85,10 @@ public final class PayloadFormats {
         .orElse(null);
   }
 
-  /** Much cheaper than parsing the message, which the SMT does again. */
+  /**
+   * Searches a message's bytes for the format marker. That is much cheaper than parsing the
+   * message, which the SMT does again.
+   */
   private static boolean mayHaveMarker(LogicalMessage message) {
     return new String(message.content(), StandardCharsets.ISO_8859_1)
         .contains(PayloadFormat.MARKER);

@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Where a change is in the stream, which is also its record's offset. That has Debezium's format
- * with a few more keys, so each reader can continue from another's offset. A missing number reads
- * as 0. Connect reads few offsets, so the entries are created only then.
+ * The position of a change in the stream, which is also its record's offset. The offset has
+ * Debezium's format with a few more keys, so each reader can continue from another's offset. A
+ * missing number reads as 0. Connect reads few offsets, so the map's entries are created only on
+ * demand.
  *
  * <p>Changes of a transaction can share an LSN: the rows of a {@code COPY}, and the one message
  * that ends where they start. PostgreSQL may decode the message before or after them, so the two
@@ -37,7 +38,7 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String LAST_HELD = "outbox_held.";
 
   /**
-   * Who has read a change.
+   * The session that has read a change.
    *
    * @param source the slot and the publication
    * @param startLsn where the slot was when the session began
@@ -62,7 +63,7 @@ public final class Position extends AbstractMap<String, Object> {
   /** How many rows with this LSN the transaction has had, including this change. */
   private final long rows;
 
-  /** Whether it has had the message with this LSN, including this change. */
+  /** Whether the transaction has had the message with this LSN, including this change. */
   private final boolean hasMessage;
 
   private final @Nullable Origin origin;
@@ -118,7 +119,10 @@ public final class Position extends AbstractMap<String, Object> {
     return next(Map.of(), within, changeLsn, changeType, reader);
   }
 
-  /** Streaming starts at the beginning of a transaction, so a row always gets the same number. */
+  /**
+   * Returns the next position, and numbers the rows that share an LSN. Streaming starts at the
+   * beginning of a transaction, so a row always gets the same number.
+   */
   private Position next(
       Map<String, ?> offset,
       Transaction within,
@@ -168,7 +172,7 @@ public final class Position extends AbstractMap<String, Object> {
     return transaction.commitMicros;
   }
 
-  /** The same text whenever the slot repeats the change. */
+  /** Identifies the change with a string that is the same whenever the slot redelivers it. */
   public String identity() {
     return transaction.id + "/" + lsn + "/" + (MESSAGE.equals(type) ? 0 : rows);
   }
@@ -185,7 +189,8 @@ public final class Position extends AbstractMap<String, Object> {
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
     }
-    // Debezium's own offset. Older versions do not number a row, but it is at least the first.
+    // This is Debezium's own offset. Older versions do not number a row, but it is at least the
+    // first.
     return INSERT.equals(later.type) && rows <= Math.max(1, number(later.given, DEBEZIUM_ROW));
   }
 
@@ -205,7 +210,7 @@ public final class Position extends AbstractMap<String, Object> {
     entries = null;
   }
 
-  /** The number from {@link #relyOnHeld}, or 0. */
+  /** The sequence number that {@link #relyOnHeld} has noted for an installation, or 0. */
   public long lastHeld(String installation) {
     return number(this, LAST_HELD + installation);
   }
@@ -214,7 +219,10 @@ public final class Position extends AbstractMap<String, Object> {
     return !containsKey(SOURCE);
   }
 
-  /** Progress in another slot or publication says nothing about this one. */
+  /**
+   * Whether the offset comes from this connector's slot and publication, or from Debezium, whose
+   * offsets name neither. Progress in another slot or publication says nothing about this one.
+   */
   public boolean isFrom(CdcConfig config) {
     return isFromDebezium() || source(config).equals(get(SOURCE));
   }
@@ -238,8 +246,9 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * With exactly-once, Connect hashes every record, which would create the entries. Equal positions
-   * have equal hashes, but an equal map of another class does not; the task's records have none.
+   * Hashes the position without creating the map's entries, because Connect hashes every record
+   * under exactly-once. Equal positions have equal hashes, but an equal map of another class does
+   * not. The task's records contain no such map.
    */
   @Override
   public int hashCode() {

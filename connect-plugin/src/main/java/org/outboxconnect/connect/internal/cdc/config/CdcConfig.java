@@ -178,7 +178,7 @@ public final class CdcConfig {
     }
   }
 
-  /** Accepts a missing value, too. */
+  /** Returns a validator that accepts a value which matches the pattern, or a missing value. */
   static Validator matching(String pattern, String expected) {
     return ConfigDef.LambdaValidator.with(
         (key, value) -> {
@@ -217,7 +217,10 @@ public final class CdcConfig {
     return "%s:%d/%s".formatted(parsed.getString(HOST), parsed.getInt(PORT), database());
   }
 
-  /** Debezium passes both prefixes to the driver, so the connector's own connection does too. */
+  /**
+   * Returns the JDBC driver's properties, from the keys {@code database.*} and {@code driver.*}.
+   * Debezium passes both prefixes to the driver, so the connector's own connection does too.
+   */
   public Properties driverProperties() {
     Properties properties = new Properties();
     properties.setProperty("tcpKeepAlive", "true");
@@ -276,7 +279,10 @@ public final class CdcConfig {
     return Duration.ofMillis(parsed.getInt(STATUS_INTERVAL));
   }
 
-  /** For a reader that hands over a batch as soon as the socket is empty, as are the next two. */
+  /**
+   * The most records in a batch. Like {@link #batchBytes} and {@link #idleWait}, it applies to a
+   * reader that hands over a batch as soon as the socket is empty.
+   */
   public int batchRecords() {
     return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
   }
@@ -292,8 +298,8 @@ public final class CdcConfig {
   }
 
   /**
-   * How old the acknowledged time in the database gets while all is well: one heartbeat has to
-   * return, and the next one reports that.
+   * The highest age that the acknowledged time in the database reaches while the relay is healthy.
+   * One heartbeat has to return through the slot, and the next one reports that.
    */
   public Duration healthyAge() {
     Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);

@@ -8,7 +8,10 @@ import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 
-/** What the direct reader refuses, because it would otherwise differ from Debezium's silently. */
+/**
+ * Finds the settings that the direct reader rejects, because its behaviour would otherwise silently
+ * differ from Debezium's.
+ */
 public final class DirectSettings {
 
   private static final String REMEDY = "remove it, or set reader=debezium";

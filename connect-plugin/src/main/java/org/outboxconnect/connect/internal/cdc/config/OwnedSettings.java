@@ -84,7 +84,9 @@ public final class OwnedSettings {
     settings.put(CdcConfig.MAX_BACKOFF, "200");
   }
 
-  /** The problems of keys that belong to Connect, or whose names are patterns. */
+  /**
+   * Finds the harmful settings among the keys that belong to Connect, or whose names are patterns.
+   */
   public static List<Problem> problems(Map<String, String> settings) {
     List<Problem> problems = new ArrayList<>();
     settings.forEach(
@@ -110,8 +112,9 @@ public final class OwnedSettings {
   }
 
   /**
-   * Debezium never gets these filters, because a later outbox could not match them. One that leaves
-   * out a current outbox is rejected, so that nobody relies on it.
+   * Finds the table and schema filters that leave out a current outbox. Debezium never gets these
+   * filters, because an outbox that is added later might not match them. Such a filter is rejected,
+   * so that nobody relies on it.
    *
    * @param outboxes names of the form schema.table
    */

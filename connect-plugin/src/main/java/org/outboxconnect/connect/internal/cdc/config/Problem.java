@@ -65,7 +65,10 @@ public record Problem(String key, String cause, String remedy) {
     };
   }
 
-  /** Debezium's factory is acceptable as long as our own connections can log in without it. */
+  /**
+   * Explains a failed login of a connector that has Debezium's connection factory. That factory is
+   * acceptable as long as the connector's own connections can log in without it.
+   */
   private static Problem ofConnectionFactory(String cause, CdcConfig config) {
     boolean hasPassword = !config.given().getOrDefault(CdcConfig.PASSWORD, "").isEmpty();
     return new Problem(
@@ -75,7 +78,10 @@ public record Problem(String key, String cause, String remedy) {
         "set the role's password, or replace the factory with driver.authenticationPluginClassName; see docs/guides/security.md#token-logins");
   }
 
-  /** The driver reports a factory that it cannot load as a connection failure, with its name. */
+  /**
+   * Attributes a connection failure to a factory's key, or else to the host. The driver reports a
+   * factory that it cannot load as a connection failure that contains the factory's name.
+   */
   private static Problem ofConnection(String cause, CdcConfig config) {
     for (String key : FACTORY_KEYS) {
       String factory = config.given().get(key);

@@ -3,10 +3,12 @@ package org.outboxconnect.connect.internal.cdc.config;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
-/** What the errors of a connector tell the operator to do about one event. */
+/**
+ * Builds the advice in a connector's errors, which tells the operator what to do about one event.
+ */
 public record Remedies(ConnectorModel connector) {
 
-  /** An imperative. */
+  /** Returns the advice for an event that violates a rule, as an imperative clause. */
   public String afterViolation() {
     String name = connector.setting("name", "");
     return "run `outboxctl install --set %s=%s%s`%s"
@@ -17,7 +19,7 @@ public record Remedies(ConnectorModel connector) {
             canPark() ? ", which parks it and lets all other aggregates continue" : "");
   }
 
-  /** The end of the message about a record that was sent alone. */
+  /** Returns the end of the error message about a record that was sent alone and refused. */
   public String afterRefusal() {
     if (connector.parks()) {
       return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";

@@ -5,27 +5,30 @@ import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.records.internal.guard.Violation;
 
-/** What happens to an event now. */
+/** The decision whether an event is sent now or held. */
 sealed interface Decision {
 
   Send SEND = new Send();
 
-  /** An earlier event is held, so this one has to be. That is not worth a line in the log. */
+  /** Holds an event because an earlier one is held. It has no explanation, so it is not logged. */
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 
-  /** Earlier releases know no state for this, so it is a queued event with a reason. */
+  /**
+   * Holds an event until its partition is available. Earlier releases have no state for this, so it
+   * is stored as a queued event with a reason.
+   */
   Hold AWAIT_PARTITION =
       new Hold(
           new HeldStore.HoldReason(HeldState.QUEUED, "topic_unavailable"),
           "its partition has no leader, or too few in-sync replicas. [Hint: check the brokers, and the topic's min.insync.replicas]");
 
-  /** It goes to the gate. */
+  /** The event goes to the gate. */
   record Send() implements Decision {}
 
   /**
-   * It goes to the table, or stays there.
+   * The event goes to the table of held events, or stays there.
    *
-   * @param explanation for the log, without content
+   * @param explanation the text for the log, without the event's content
    */
   record Hold(HeldStore.HoldReason reason, String explanation) implements Decision {}
 
@@ -40,7 +43,10 @@ sealed interface Decision {
             .formatted(violation.rule(), violation.reason(), violation.hint()));
   }
 
-  /** Only the task's own {@code DataException} is known not to quote the event. */
+  /**
+   * Parks an event for an exception. The explanation includes the exception's message only for the
+   * task's own {@code DataException}, which alone is known not to quote the event.
+   */
   static Hold park(RuntimeException failure) {
     String name = failure.getClass().getSimpleName();
     return park(

@@ -117,7 +117,9 @@ final class HeldColumns {
     return known;
   }
 
-  /** A user's column whose value only Debezium converts is stored with its Connect schema. */
+  /**
+   * Stores a value with its Connect schema, for a user's column whose type only Debezium converts.
+   */
   private static final class OtherTypes {
 
     private static final JsonConverter JSON = new JsonConverter();

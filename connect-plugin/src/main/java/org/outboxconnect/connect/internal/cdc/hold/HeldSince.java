@@ -22,7 +22,9 @@ public enum HeldSince {
   /** A restore has removed events that only the slot can repeat. */
   UNDONE;
 
-  /** Call it while the slot is idle. */
+  /**
+   * Compares the held events with those that the offset relies on. Call it while the slot is idle.
+   */
   public static HeldSince of(Position offset, CdcStore store, Findings findings, String session)
       throws SQLException {
     HeldSince found = NOTHING;

@@ -9,11 +9,14 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
  * A session's view of one installation's held events. Every event has to be compared with them, so
- * a Bloom filter of their aggregates spares most events a query. For the task's thread.
+ * a Bloom filter of their aggregates spares most events a query. Only the task's thread may use it.
  */
 final class HeldTable {
 
-  /** One MiB, however many events are held. Of 100,000 aggregates, it errs for 1 in 200,000. */
+  /**
+   * The size of the Bloom filter, which is 1 MiB however many events are held. With 100,000
+   * aggregates, 1 lookup in 200,000 is a false positive.
+   */
   private static final int FILTER_BITS = 1 << 23;
 
   private static final int BITS_PER_AGGREGATE = 4;
@@ -31,7 +34,9 @@ final class HeldTable {
     loadAggregates();
   }
 
-  /** Forgets the aggregates whose events have all left. */
+  /**
+   * Rebuilds the filter from the table, which forgets the aggregates whose events have all left.
+   */
   void loadAggregates() throws SQLException {
     filter.clear();
     store.forEachAggregate(this::remember);
@@ -56,12 +61,12 @@ final class HeldTable {
     return (int) ((aggregate + nth * (aggregate >>> 32)) & (FILTER_BITS - 1));
   }
 
-  /** If true, it has no rows. */
+  /** Whether the table is known to have no rows. It can also have none if this returns false. */
   boolean isEmpty() {
     return filter.isEmpty();
   }
 
-  /** Those of the aggregates that have rows. */
+  /** Returns those of the given aggregates that have held events. */
   List<Long> heldAmong(LongStream aggregates) throws SQLException {
     long[] candidates = aggregates.filter(this::mayHaveRows).distinct().toArray();
     return candidates.length == 0 ? List.of() : store.heldAmong(candidates);
@@ -79,12 +84,12 @@ final class HeldTable {
     changes = new HeldStore.OperatorChanges(-1, changes.missingTopics(), changes.parkedTopics());
   }
 
-  /** As {@link #hasChanged} last saw them. */
+  /** The operators' changes, as {@link #hasChanged} last read them. */
   HeldStore.OperatorChanges changes() {
     return changes;
   }
 
-  /** Returns the sequence number of the first. */
+  /** Stores the rows, and returns the sequence number of the first. */
   long append(List<HeldStore.NewRow> rows) throws SQLException {
     rows.forEach(row -> remember(row.aggregate()));
     long first = store.append(rows);

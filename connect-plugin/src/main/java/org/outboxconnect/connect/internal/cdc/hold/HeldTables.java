@@ -48,7 +48,10 @@ final class HeldTables {
     this.ticker = ticker;
   }
 
-  /** Call it before each use, while no page is in flight. */
+  /**
+   * Adds new installations, and starts a pass if an operator has acted or a topic has become
+   * available. Call it before each use, while no page is in flight.
+   */
   void refresh(Findings findings) throws SQLException {
     installationOfOutbox = findings.installationOfOutbox();
     for (String installation : findings.activeInstallations()) {
@@ -90,7 +93,7 @@ final class HeldTables {
     return byInstallation.values();
   }
 
-  /** The table of each of these events' aggregates that has held events. */
+  /** Finds the aggregates of these events that have held events, and returns the table of each. */
   Map<Long, HeldTable> heldAmong(List<Triage.@Nullable Event> events) throws SQLException {
     Map<Long, HeldTable> held = new HashMap<>();
     for (Release release : byInstallation.values()) {
@@ -132,7 +135,7 @@ final class HeldTables {
     return discards.stream().collect(Collectors.groupingBy(HeldStore.Discard::id));
   }
 
-  /** For the first held event of an aggregate. */
+  /** Chooses the table for the first held event of an aggregate. */
   HeldTable tableFor(HeldStore.NewRow row) {
     String installation =
         installationOfOutbox.getOrDefault(String.valueOf(row.table()), anyInstallation());

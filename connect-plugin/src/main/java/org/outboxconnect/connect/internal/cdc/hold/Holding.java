@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The policy {@code park}. It stores the events of a session that cannot be sent, with the later
- * events of their aggregates, and returns all others. For the task's thread.
+ * Implements the policy {@code park}. It stores the events of a session that cannot be sent, with
+ * the later events of their aggregates, and returns all others. Only the task's thread may use it.
  *
  * <p><b>Durability.</b> The offset of any record lets the slot pass all events before it. So no
  * record leaves until the events that were stored before it are also on the standbys. A restore can
@@ -70,18 +70,27 @@ public final class Holding {
   private final long walEndAtStart;
   private State state = READY;
 
-  /** Covers every record that the task has sent. A session begins when no event is in flight. */
+  /**
+   * The receipt that covers every record that the task has sent. A session begins when no event is
+   * in flight.
+   */
   private Receipt lastReceipt = Receipt.NOTHING;
 
   private boolean hasCaughtUp;
   private long standbyWarningNanos;
 
-  /** A pass gets a page after each poll of the stream, and more after one that had to wait. */
+  /**
+   * Whether it is a pass's turn to send a page. A pass gets one page after each poll of the stream,
+   * and more after a poll that had to wait.
+   */
   private boolean isPageDue;
 
   private long releaseTurnEndNanos;
 
-  /** Call it when the slot is idle, so that no other session can read newer changes. */
+  /**
+   * Starts holding events for a session. Call it when the slot is idle, so that no other session
+   * can read newer changes.
+   */
   public Holding(
       CdcStore store,
       CdcConfig config,
@@ -102,8 +111,9 @@ public final class Holding {
   }
 
   /**
-   * Either released events or the stream's. It returns none after a short wait. The caller adds
-   * them to the gate, and calls {@link #sent}.
+   * Returns the next records, which are either released events or events from the stream. If there
+   * are none, it returns after a short wait. The caller adds them to the gate, and calls {@link
+   * #sent}.
    */
   public List<SourceRecord> next(Merge merge, Findings findings)
       throws SQLException, InterruptedException {
@@ -222,7 +232,10 @@ public final class Holding {
     return List.of();
   }
 
-  /** Call it only when the stored events of the batch would survive a failover. */
+  /**
+   * Returns the sendable records of a batch, and moves to the next state. Call it only when the
+   * stored events of the batch would survive a failover.
+   */
   private List<SourceRecord> handOver(Sorter.Sorted batch) {
     state = batch.unsorted().isEmpty() ? READY : new AwaitingAcknowledgments(batch.unsorted());
     batch.storedFlags().forEach(flags::addHeld);
@@ -260,7 +273,10 @@ public final class Holding {
     }
   }
 
-  /** Call it when the session ends, so that the next one repeats little. */
+  /**
+   * Deletes the released events that Kafka has acknowledged. Call it when the session ends, so that
+   * the next one sends few duplicates.
+   */
   public void deleteAcknowledged() throws SQLException {
     if (state instanceof Releasing releasing) {
       releasing.release.deleteAcknowledged(lastReceipt);

@@ -29,7 +29,7 @@ public final class Parking {
     this.counters = counters;
   }
 
-  /** Logs that the slot has repeated a discarded event. For the task's thread. */
+  /** Logs that the slot has redelivered a discarded event. Call it on the task's thread. */
   void reportOmitted(String eventId) {
     if (omitted++ < MAX_LOGGED) {
       LOG.info(
@@ -38,7 +38,7 @@ public final class Parking {
     }
   }
 
-  /** Logs the first event that is held for each cause and topic. For the task's thread. */
+  /** Logs the first event that is held for each cause and topic. Call it on the task's thread. */
   void report(String eventId, String topic, Decision.Hold hold) {
     boolean isParked = hold.reason().state() == HeldState.PARKED;
     if (isParked) {

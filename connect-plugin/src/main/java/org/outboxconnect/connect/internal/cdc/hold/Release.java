@@ -37,7 +37,10 @@ final class Release {
   private final Parking parking;
   private final Retries retries;
 
-  /** A session begins with a pass, because anything may have changed before it. */
+  /**
+   * The state of the current pass. A session begins with a pass, because anything may have changed
+   * before it.
+   */
   private Pass pass = Pass.READING;
 
   /** The unavailable topics whose first event this pass has marked. */
@@ -108,7 +111,10 @@ final class Release {
         .forEach(sent -> parking.delivery.noteProbed(sent.record));
   }
 
-  /** Between two passes: a parked event that has passed its probe, as a page of its own. */
+  /**
+   * Returns a parked event that has passed its probe, as a page of its own. Call it between two
+   * passes.
+   */
   List<SourceRecord> nextRetry(Position offset) throws SQLException {
     inFlight = retries.next(offset).stream().toList();
     isRetry = !inFlight.isEmpty();
@@ -120,7 +126,10 @@ final class Release {
     return isRetry && inFlight.stream().anyMatch(sent -> sent.record == record);
   }
 
-  /** Empty if the event stays. If its reason is another one now, that is added to the updates. */
+  /**
+   * Returns the record of a held event that can be sent now, or empty if the event stays. If it
+   * stays for another reason than before, that reason is added to the updates.
+   */
   private Optional<Sent> check(HeldStore.Row row, Position offset, List<HeldStore.Update> updates)
       throws SQLException {
     HeldStore.Columns stored = row.columns();
@@ -155,8 +164,9 @@ final class Release {
   }
 
   /**
-   * The slot can repeat an event, which is then stored before the parked one that holds its topic.
-   * If it waited for that topic, neither could ever leave.
+   * Decides about a held event, and ignores the hold on its topic if its aggregate has a failed
+   * event. The slot can redeliver an event, which is then stored before the parked one that holds
+   * its topic. If it waited for that topic, neither could ever leave.
    */
   private Decision decide(Triage.Event event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())
@@ -164,7 +174,7 @@ final class Release {
         : parking.triage.decide(event);
   }
 
-  /** Call it when Kafka has acknowledged the page in flight. */
+  /** Deletes the page in flight. Call it when Kafka has acknowledged that page. */
   void deletePage() throws SQLException {
     delete(inFlight);
     if (isRetry) {
@@ -173,7 +183,10 @@ final class Release {
     endPassIfAtLastPage();
   }
 
-  /** Call it when the session ends, with the receipt of the page in flight. */
+  /**
+   * Deletes the acknowledged events of the page in flight. Call it when the session ends, with the
+   * receipt of that page.
+   */
   void deleteAcknowledged(Receipt receipt) throws SQLException {
     delete(inFlight.stream().filter(sent -> receipt.upTo(sent.record).isAcknowledged()).toList());
   }
@@ -184,7 +197,10 @@ final class Release {
     inFlight = List.of();
   }
 
-  /** Whatever is stored after the last page has to wait too. */
+  /**
+   * Ends the pass after its last page. No further page is needed, because any event that is stored
+   * after that one has to wait too.
+   */
   private void endPassIfAtLastPage() throws SQLException {
     if (pass == Pass.AT_LAST_PAGE) {
       pass = Pass.NONE;
@@ -192,7 +208,7 @@ final class Release {
     }
   }
 
-  /** Returns false if the record is not one of the page in flight. */
+  /** Parks a record of the page in flight. Returns false if the record is not in that page. */
   @SuppressWarnings("ReferenceEquality") // two records can be equal
   boolean park(SourceRecord record, Culprit culprit) throws SQLException {
     for (Sent sent : inFlight) {

@@ -32,7 +32,10 @@ final class Retries {
     this.schedule = new ParkedRetries<>(ticker);
   }
 
-  /** Only a new session or an operator changes these events, and both start a pass. */
+  /**
+   * Reloads the events that are parked after a failure. Doing that once per pass is enough: only a
+   * new session or an operator changes these events, and both start a pass.
+   */
   void reload() throws SQLException {
     if (!store.canRetry()) {
       return;
@@ -66,7 +69,10 @@ final class Retries {
     return Optional.empty();
   }
 
-  /** Empty if anything but the SMTs and converters keeps it from being sent. */
+  /**
+   * Reads a parked event for a retry. The result is empty if anything but the SMTs and converters
+   * keeps the event from being sent.
+   */
   private Optional<Release.Sent> read(long sequence, Position offset) throws SQLException {
     HeldStore.Row row = store.parked(sequence).orElse(null);
     HeldStore.Columns stored = row == null ? null : row.columns();

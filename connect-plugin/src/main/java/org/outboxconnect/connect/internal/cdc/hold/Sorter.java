@@ -30,7 +30,7 @@ final class Sorter {
    * The parts of a batch.
    *
    * @param hasStored whether any event was stored
-   * @param storedFlags of the fallback rows among the stored events
+   * @param storedFlags the flags of the fallback rows among the stored events
    * @param unsorted the rest, which has to wait until all earlier records are acknowledged
    */
   record Sorted(

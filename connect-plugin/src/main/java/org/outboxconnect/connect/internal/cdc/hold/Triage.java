@@ -38,12 +38,15 @@ public final class Triage {
   /**
    * An event, or a message that is meant to be one.
    *
-   * @param record as the chain will get it
-   * @param change the same as an insert, if it is an event
+   * @param record the record as the chain will get it
+   * @param change the same record converted to an insert, if it is an event
    */
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
 
-    /** FNV-1a with a final mix. It is stored, so it must never change. */
+    /**
+     * Hashes the aggregate's type and ID, with FNV-1a and a final mix. The hash is stored, so the
+     * algorithm must never change.
+     */
     long aggregateHash() {
       long hash = 0xcbf29ce484222325L;
       String text =
@@ -55,7 +58,10 @@ public final class Triage {
       return hash ^ (hash >>> 33);
     }
 
-    /** Without a UUID of its own, the same substitute each time that the slot repeats it. */
+    /**
+     * Returns the event's ID. An event without a UUID gets a substitute, which is the same each
+     * time that the slot redelivers it.
+     */
     String id() {
       return row != null && UUID_TEXT.matcher(row.id()).matches()
           ? row.id()
@@ -113,14 +119,17 @@ public final class Triage {
     parkedTopics = all;
   }
 
-  /** Call it once for each record. The rules depend on what it adds. */
+  /**
+   * Adds the notes of {@link PayloadFormats} to a record. Call it once for each record, because the
+   * rules depend on those notes.
+   */
   void note(SourceRecord record) {
     if (formats.isCarried(record)) {
       formats.note(record);
     }
   }
 
-  /** Null for a heartbeat, or another application's message. */
+  /** Returns the record's event, or null for a heartbeat or another application's message. */
   @Nullable Event eventOf(SourceRecord record) {
     Optional<CapturedRow> row = tables.insertedBy(record);
     if (row.isPresent()) {
@@ -148,7 +157,10 @@ public final class Triage {
     return event.row != null && TopicNaming.TEST_TYPE.equals(event.row.textIfAny(AGGREGATE_TYPE));
   }
 
-  /** The same for an event that the end of its topic's hold may depend on. */
+  /**
+   * Decides like {@link #decide}, but ignores that the topic is held. It is for an event on which
+   * the end of that hold may depend.
+   */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {
       return NO_EVENT;

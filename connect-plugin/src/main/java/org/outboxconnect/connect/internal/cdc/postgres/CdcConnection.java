@@ -35,7 +35,10 @@ public final class CdcConnection implements AutoCloseable {
           .with("jit", "off")
           .with("TimeZone", "UTC");
 
-  /** The owner is checked because any role could create a function with this name. */
+  /**
+   * Finds the schemas that have an installation. The query checks the function's owner, because any
+   * role could create a function with this name.
+   */
   private static final String INSTALLATIONS =
       """
       SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
@@ -46,7 +49,7 @@ public final class CdcConnection implements AutoCloseable {
       """
           .formatted(Installations.CONTAIN_FUNCTION);
 
-  /** Work with its own limits. */
+  /** Database work that runs with its own timeouts. */
   public interface Work<T> {
     T run() throws SQLException;
   }
@@ -104,7 +107,10 @@ public final class CdcConnection implements AutoCloseable {
     return installations;
   }
 
-  /** Each tenant schema may have run its own migrations. */
+  /**
+   * Searches for the installations again. There can be several, because each tenant schema may have
+   * run its own migrations.
+   */
   synchronized void findInstallations() throws SQLException {
     List<String> found = query(INSTALLATIONS, row -> row.getString(1));
     if (!found.equals(installations)) { // comparing a list with itself is free
@@ -131,7 +137,10 @@ public final class CdcConnection implements AutoCloseable {
         parameters);
   }
 
-  /** For statements shared with {@code outboxctl}. Those that lock a table need {@link #inTurn}. */
+  /**
+   * Returns the JDBC connection, for statements that are shared with {@code outboxctl}. Those that
+   * lock a table need {@link #inTurn}.
+   */
   Connection jdbc() {
     return connection;
   }
@@ -176,7 +185,7 @@ public final class CdcConnection implements AutoCloseable {
     return inTurn(() -> Queries.query(connection, sql, mapper, parameters));
   }
 
-  /** For a query that always has a row. */
+  /** Runs a query that always has a row, and returns that row. */
   public <T> T one(String sql, RowMapper<T> mapper, Object... parameters) throws SQLException {
     return inTurn(() -> Queries.one(connection, sql, mapper, parameters));
   }
@@ -203,7 +212,10 @@ public final class CdcConnection implements AutoCloseable {
     inTurn(() -> Queries.run(connection, sql, parameters));
   }
 
-  /** Decoding takes as long as the slot's oldest transaction is large. */
+  /**
+   * Runs work with a network timeout of one hour. The time that decoding takes grows with the size
+   * of the slot's oldest transaction.
+   */
   <T> T whileDecoding(Work<T> work) throws SQLException {
     timeOutAfter(Duration.ofHours(1));
     try {

@@ -27,7 +27,10 @@ public final class DatabaseCheck {
   private static final String HOLDING_SCHEMAS =
       "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_hold'";
 
-  /** The outer row stands in for the columns that PostgreSQL 14 does not have. */
+  /**
+   * Builds the statements that add {@code created_at} to a publication's column lists. The outer
+   * row stands in for the columns that PostgreSQL 14 does not have.
+   */
   private static final String ADD_CREATED_AT =
       """
       SELECT command FROM (SELECT NULL::name[] AS attnames, NULL::text AS rowfilter) AS postgres_14, LATERAL (
@@ -105,7 +108,10 @@ public final class DatabaseCheck {
             : tooOldToPark(key));
   }
 
-  /** No event can be held yet, so a task that finds this at its start applies {@code fail}. */
+  /**
+   * Returns the problem of a schema that is too old for parking. No event can be held there yet, so
+   * a task that finds this at its start applies {@code fail}.
+   */
   public static Problem tooOldToPark(String policyKey) {
     return new Problem(
         policyKey,
@@ -155,7 +161,8 @@ public final class DatabaseCheck {
   }
 
   /**
-   * What a file from Git would undo. A task does not check these, so that it can always restart.
+   * Finds the settings that conflict with the database's current state, such as an outdated file
+   * from Git that would undo a change. A task does not check these, so that it can always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

@@ -15,7 +15,10 @@ public final class Failures {
 
   private Failures() {}
 
-  /** The innermost one, because the driver also wraps errors of the server. */
+  /**
+   * Returns the innermost {@link SQLException} among the causes, because the driver also wraps
+   * errors of the server.
+   */
   public static Optional<SQLException> sqlCause(Throwable failure) {
     return Causes.of(failure, SQLException.class).reduce((outer, inner) -> inner);
   }

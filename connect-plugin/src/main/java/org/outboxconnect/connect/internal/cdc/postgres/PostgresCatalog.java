@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A change names only its table, and the slot can hold the events of an outbox that was renamed,
- * replaced or dropped. A table with the event columns therefore counts as an outbox unless the
- * catalog proves otherwise.
+ * Answers from PostgreSQL's catalog which tables are outboxes, and what their columns are. A change
+ * names only its table, and the slot can hold the events of an outbox that was renamed, replaced or
+ * dropped. A table with the event columns therefore counts as an outbox unless the catalog proves
+ * otherwise.
  */
 final class PostgresCatalog implements Catalog {
 
@@ -26,7 +27,7 @@ final class PostgresCatalog implements Catalog {
 
   private static final Duration MAX_COMMIT_WAIT = Duration.ofSeconds(2);
 
-  /** By the table's name, like Debezium. */
+  /** Reads a table's columns. Like Debezium, it finds the table by its name. */
   private static final String COLUMNS =
       """
       SELECT attname, attnotnull, pg_get_expr(adbin, adrelid)
@@ -37,8 +38,10 @@ final class PostgresCatalog implements Catalog {
       """;
 
   /**
-   * Nobody has listed the table in the publication, no registry has it or its parent, and no write
-   * function was generated for its name. A detached partition still has its outbox's name.
+   * Tests whether the transaction is still committing, and then whether the table is a copy of an
+   * outbox. It is a copy if nobody has listed it in the publication, no registry has it or its
+   * parent, and no write function was generated for its name. A detached partition still has its
+   * outbox's name.
    */
   private static final String COPY =
       """
@@ -119,8 +122,9 @@ final class PostgresCatalog implements Catalog {
   }
 
   /**
-   * The catalog changes of the transaction become visible after it has been streamed, when a
-   * synchronous standby has confirmed it.
+   * Waits briefly until the transaction is visible, and then tests whether the table is a copy. The
+   * transaction's catalog changes become visible after it has been streamed, when a synchronous
+   * standby has confirmed it.
    */
   @Override
   public boolean isCopy(String schema, String table, long transactionId)

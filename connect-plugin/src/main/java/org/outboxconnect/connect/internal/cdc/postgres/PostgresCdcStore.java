@@ -27,10 +27,16 @@ public final class PostgresCdcStore implements CdcStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
 
-  /** A call has to end within the connection's timeout, also with large payloads. */
+  /**
+   * The most safety copies that one call settles. A call has to end within the connection's
+   * timeout, also with large payloads.
+   */
   private static final int COPIES_PER_CALL = 2_000;
 
-  /** PostgreSQL 14 lacks the column, and has no shards. */
+  /**
+   * Tests whether the publication filters rows by aggregate ID, as a shard's does. PostgreSQL 14
+   * lacks the column {@code rowfilter}, and has no shards.
+   */
   private static final String IS_SHARD =
       """
       SELECT EXISTS (SELECT FROM pg_catalog.pg_publication_tables AS entry
@@ -53,7 +59,7 @@ public final class PostgresCdcStore implements CdcStore {
   private final PostgresFallbackStore fallbackRows;
   private final ServerWatch watch;
 
-  /** Connects. */
+  /** Connects to the database. */
   public PostgresCdcStore(CdcConfig config, Reader reader) throws SQLException {
     this.config = config;
     this.connector = new ConnectorModel(config.given());
@@ -184,7 +190,7 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void onShutdown(Runnable action) {
-    // Debezium connects in its own time.
+    // Debezium connects asynchronously, so the slot may not be active yet.
     watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
   }
 

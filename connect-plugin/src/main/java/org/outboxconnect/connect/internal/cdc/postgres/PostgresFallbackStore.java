@@ -31,6 +31,7 @@ final class PostgresFallbackStore implements FallbackStore {
   private static final int FLAGS_PER_QUERY = 512;
 
   /**
+   * Reads the current moment and whether there may be flags. It has no row if the slot is inactive.
    * The subquery reads the LSN before the flags are looked for. Neither a table's size nor a
    * volatile function depends on the statement's earlier snapshot.
    */
@@ -46,7 +47,10 @@ final class PostgresFallbackStore implements FallbackStore {
 
   private static final int BYTES_PER_PAGE = 4 << 20;
 
-  /** It measures the text, because a stored value can be compressed, and stops at that row. */
+  /**
+   * Finds the first row that no longer fits into a page, and stops there. It measures each row's
+   * text, because a stored value can be compressed.
+   */
   private static final String FIRST_ROW_BEYOND_PAGE =
       """
       SELECT number FROM (
@@ -56,7 +60,10 @@ final class PostgresFallbackStore implements FallbackStore {
       WHERE bytes > ? LIMIT 1
       """;
 
-  /** Without statistics, a plain query would read the whole index of the unpublished rows. */
+  /**
+   * Reads the unpublished rows with the given IDs, one by one. Without statistics, a plain query
+   * would read the whole index of the unpublished rows.
+   */
   private static final String UNPUBLISHED_ROWS =
       """
       SELECT event.* FROM unnest(?::uuid[]) AS given (id), LATERAL (SELECT * FROM %s WHERE id = given.id OFFSET 0) AS event
@@ -72,7 +79,10 @@ final class PostgresFallbackStore implements FallbackStore {
   private final ChangeEvents events;
   private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
 
-  /** A table without pages has no flag, and its size is cheaper to read than its rows. */
+  /**
+   * Whether a table of flags has ever had pages. Until then, only its size is read: a table without
+   * pages has no flag, and its size is cheaper to read than its rows.
+   */
   private volatile boolean hasSeenFlagPages;
 
   private volatile boolean hasSeenActiveSlot;
@@ -84,7 +94,7 @@ final class PostgresFallbackStore implements FallbackStore {
     this.events = new ChangeEvents(config);
   }
 
-  /** Every live event waits for this, so it is one statement. */
+  /** Observes the server with a single statement, because every live event waits for this. */
   @Override
   public Observation observe() throws SQLException {
     StringJoiner hasFlags = new StringJoiner(" OR ").setEmptyValue("false");

@@ -14,7 +14,10 @@ import org.outboxconnect.connect.internal.cdc.store.HeldState;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
 
-/** The functions of one installation's {@code outbox_held}, where a sequence number is a place. */
+/**
+ * Calls the SQL functions of one installation's {@code outbox_held}. They call a sequence number a
+ * {@code place}.
+ */
 record PostgresHeldStore(
     CdcConnection database,
     String installation,

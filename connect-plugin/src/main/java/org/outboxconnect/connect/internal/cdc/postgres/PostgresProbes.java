@@ -50,7 +50,7 @@ final class PostgresProbes implements Probes {
   }
 
   /**
-   * @param dueLsn a row after this LSN has to arrive
+   * @param dueLsn an LSN after which a row of the table has to arrive
    */
   private record Sample(long oid, String table, long lastPosition, long dueLsn, Reads reads) {}
 
@@ -63,7 +63,7 @@ final class PostgresProbes implements Probes {
   private volatile Map<String, List<Sample>> samplesByInstallation = Map.of();
   private long sampledAtLsn;
 
-  /** Hands the round from one thread to the other. */
+  /** Whether a round is open. Writing this field hands the round from one thread to the other. */
   private volatile boolean isRoundOpen;
 
   private long heartbeatLsn;

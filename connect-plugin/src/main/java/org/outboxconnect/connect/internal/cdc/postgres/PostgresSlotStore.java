@@ -18,7 +18,10 @@ final class PostgresSlotStore implements SlotStore {
 
   private static final Duration STANDBY_WAIT = Duration.ofSeconds(5);
 
-  /** A BEGIN message of pgoutput is 'B', the commit LSN, the commit time and the transaction ID. */
+  /**
+   * Counts the slot's messages, and searches them for the beginning of a transaction. A BEGIN
+   * message of pgoutput consists of 'B', the commit LSN, the commit time and the transaction ID.
+   */
   private static final String FIND_TRANSACTION =
       """
       SELECT count(*), bool_or(get_byte(data, 0) = 66 AND substr(data, 10, 12) = ?)

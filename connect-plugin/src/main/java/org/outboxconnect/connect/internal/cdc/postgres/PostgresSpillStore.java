@@ -15,7 +15,10 @@ import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
-/** The spilled rows of {@code outbox_held}, where a sequence number is a negative place. */
+/**
+ * Reads and deletes the spilled rows of {@code outbox_held}. Their sequence numbers are the
+ * negative values of the column {@code place}.
+ */
 record PostgresSpillStore(CdcConnection database, String slot, String session, State state)
     implements SpillStore {
 
@@ -35,7 +38,7 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
   /**
    * Tells each installation whether it may spill the slot.
    *
-   * @param session becomes the only reader; null changes no reader
+   * @param session the session that becomes the only reader; null leaves the reader unchanged
    * @return empty if the schema is older than V19
    */
   static Optional<SpillStore> declare(
@@ -75,7 +78,10 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
                 new PostgresSpillStore(database, config.slot(), String.valueOf(session), state));
   }
 
-  /** Why spilled changes, which the direct reader's decoder reads, would differ; or empty. */
+  /**
+   * Returns why the slot cannot be spilled, or an empty string. The direct reader's decoder reads
+   * spilled changes, and with some settings its records would differ from Debezium's.
+   */
   private static String obstacleOf(CdcConfig config, CdcConnection database) throws SQLException {
     for (String key : List.of("converters", "post.processors")) {
       if (!config.given().getOrDefault(key, "").isBlank()) {
@@ -132,7 +138,10 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
         PAGE_BYTES);
   }
 
-  /** When a session begins, that can be any number of rows. */
+  /**
+   * Deletes a range of spilled changes. The first deletion of a session gets a long timeout,
+   * because it can cover any number of rows.
+   */
   @Override
   public Deleted delete(long afterSequence, long untilSequence) throws SQLException {
     CdcConnection.Work<Deleted> deletion =

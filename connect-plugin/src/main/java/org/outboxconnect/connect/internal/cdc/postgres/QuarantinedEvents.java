@@ -33,7 +33,10 @@ public final class QuarantinedEvents {
     this.config = config;
   }
 
-  /** It has its own connection, because the session that has read the event may have ended. */
+  /**
+   * Stores an event. It opens its own connection, because the session that has read the event may
+   * have ended.
+   */
   public void keep(CapturedRow row) {
     for (int attempt = 1; ; attempt++) {
       try (CdcConnection database = CdcConnection.open(config)) {

@@ -63,7 +63,7 @@ public final class ChangeDecoder {
     }
   }
 
-  /** Stands for the message that begins a transaction. */
+  /** Begins a transaction, as a BEGIN message would. */
   void begin(Position.Transaction next) {
     transaction = next;
   }

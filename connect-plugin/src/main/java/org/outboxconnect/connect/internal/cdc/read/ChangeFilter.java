@@ -76,7 +76,8 @@ final class ChangeFilter {
   /**
    * Classifies a change.
    *
-   * @param outboxes the registered ones, whose rows must fail in the guard if they lack a column
+   * @param outboxes the registered outboxes, whose rows must fail in the guard if they lack a
+   *     column
    */
   Kind kindOf(SourceRecord record, Position position, Set<String> outboxes)
       throws SQLException, InterruptedException {
@@ -120,7 +121,8 @@ final class ChangeFilter {
   }
 
   /**
-   * Returns null for a message that is not this connector's to deliver.
+   * Returns the record that the chain gets for a logical decoding message. Returns null for a
+   * message that is not this connector's to deliver.
    *
    * @param walEnd an LSN after the record that the server had reached before this call
    */

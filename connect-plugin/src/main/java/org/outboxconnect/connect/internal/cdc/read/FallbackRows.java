@@ -77,7 +77,10 @@ public final class FallbackRows {
     return !waiting.isEmpty() && waiting.getFirst().lsn() <= lsn;
   }
 
-  /** After {@link #areDueBefore} has returned false, this is later than that change. */
+  /**
+   * The moment of the last query for flags. After {@link #areDueBefore} has returned false for a
+   * change, it is later than that change.
+   */
   Moment queriedAt() {
     return queriedAt;
   }
@@ -129,7 +132,8 @@ public final class FallbackRows {
   }
 
   /**
-   * The slot contains a fallback row too if its transaction committed after the slot was created.
+   * Prevents sending a fallback row both from its table and from the slot. The slot contains a
+   * fallback row too if its transaction committed after the slot was created.
    *
    * @return null if the row was already sent from the table; otherwise the event, with its flag
    */

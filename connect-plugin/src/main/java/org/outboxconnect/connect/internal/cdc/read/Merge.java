@@ -39,7 +39,7 @@ public final class Merge {
 
   private final Deque<SourceRecord> changes = new ArrayDeque<>();
 
-  /** Fallback rows have no position, and repeat the offset of the previous record. */
+  /** The position of the previous record. Fallback rows have no position, and repeat this one. */
   private Position previous;
 
   public Merge(
@@ -57,14 +57,14 @@ public final class Merge {
     this.probes = store.probes();
     this.origin = origin;
     this.delivered = delivered;
-    // Without a session, so that it is never confirmed: it may belong to another server.
+    // This position has no session, so that it is never confirmed: it may belong to another server.
     this.previous = delivered.from(new Position.Origin(origin.source(), "", 0));
   }
 
   /**
    * Returns either streamed changes or fallback rows.
    *
-   * @param outboxes the registered ones
+   * @param outboxes the registered outboxes
    */
   public List<SourceRecord> next(Set<String> outboxes) throws SQLException, InterruptedException {
     if (changes.isEmpty()) {
@@ -86,7 +86,8 @@ public final class Merge {
   }
 
   /**
-   * Call it when every record that {@link #next} has returned is held, or covered by the receipt.
+   * Passes the receipt to the stream once all changes of its last poll are processed. Call it when
+   * every record that {@link #next} has returned is held, or covered by the receipt.
    */
   public void sent(Receipt receipt) {
     if (changes.isEmpty()) {
@@ -128,7 +129,10 @@ public final class Merge {
     };
   }
 
-  /** Confirming a change's own LSN keeps its transaction, which commits after it. */
+  /**
+   * Creates a heartbeat record whose offset lets the slot advance to the heartbeat's own LSN. The
+   * slot then still keeps the heartbeat's transaction, which commits after that LSN.
+   */
   private SourceRecord heartbeat(Position position) {
     probes.noteHeartbeat(position);
     long confirmable = Math.max(origin.startLsn(), position.lsn());

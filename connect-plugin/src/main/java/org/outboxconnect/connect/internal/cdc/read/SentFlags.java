@@ -18,17 +18,20 @@ public final class SentFlags {
   private final Deque<Sent> sent = new ArrayDeque<>();
   private final List<Flag> held = new ArrayList<>();
 
-  /** For a row whose record Kafka has to acknowledge. */
+  /** Adds the flag of a row whose record Kafka has yet to acknowledge. */
   public void add(Flag flag, Receipt receipt) {
     sent.add(new Sent(flag, receipt));
   }
 
-  /** For a row whose event is held, also on the standbys. */
+  /** Adds the flag of a row whose event is held, and has also reached the standbys. */
   public void addHeld(Flag flag) {
     held.add(flag);
   }
 
-  /** Call it when a session begins. Its server may be a restored one, without the held events. */
+  /**
+   * Forgets the flags of held events. Call it when a session begins, because its server may be a
+   * restored one, without those events.
+   */
   public void forgetHeld() {
     held.clear();
   }

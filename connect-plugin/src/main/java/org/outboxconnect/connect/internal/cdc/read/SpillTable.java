@@ -9,8 +9,8 @@ import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * The changes that {@code outboxctl spill} has moved out of the slot. They precede the slot's, and
- * like those they are given up only from the front.
+ * The changes that {@code outboxctl spill} has moved out of the slot. They precede the slot's
+ * changes, and like those they are removed only from the front.
  */
 public final class SpillTable {
 
@@ -46,7 +46,10 @@ public final class SpillTable {
     return store.state().isOffsetStale();
   }
 
-  /** Returns false unless the transaction of this position is among the spilled ones. */
+  /**
+   * Deletes the spilled changes before the transaction of this position. Returns false, and deletes
+   * nothing, unless that transaction is among the spilled ones.
+   */
   private boolean deleteBefore(Position delivered) throws SQLException {
     if (delivered.transactionId() == 0) {
       return false;
@@ -63,7 +66,10 @@ public final class SpillTable {
     return row.sequence() <= store.state().inheritedUntil();
   }
 
-  /** Throws if a spill has run since the session began. */
+  /**
+   * Returns the next changes after a sequence number. Throws if a spill has run since the session
+   * began.
+   */
   List<SpillStore.Row> page(long afterSequence) throws SQLException {
     return store.page(Math.max(afterSequence, deletedUntil));
   }

@@ -108,7 +108,7 @@ public final class SpilledStream implements ChangeStream {
     return changes;
   }
 
-  /** Only a page with a receipt can be deleted. */
+  /** Records the receipt of the last page. Only a page with a receipt can be deleted. */
   @Override
   public void sent(Receipt receipt) {
     if (state == State.PAGE_UNSENT) {
@@ -138,7 +138,10 @@ public final class SpilledStream implements ChangeStream {
     return changes;
   }
 
-  /** Also call it when the session ends, so that the next one repeats little. */
+  /**
+   * Deletes the pages that Kafka has acknowledged. Also call it when the session ends, so that the
+   * next one sends few duplicates.
+   */
   public void deleteAcknowledged() throws SQLException {
     SentPage acknowledged = null;
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledged()) {

@@ -37,7 +37,10 @@ public final class DebeziumSockets implements AutoCloseable {
 
   DebeziumSockets() {}
 
-  /** Adapts Debezium's settings, unless the driver could not load the factory. */
+  /**
+   * Changes Debezium's settings so that its sockets are collected. It does nothing if the driver
+   * could not load the factory.
+   */
   void track(Map<String, String> settings) {
     if (!FastPath.sharesClassLoader("org.postgresql.Driver")) {
       return;

@@ -36,7 +36,10 @@ public final class DebeziumStream implements ChangeStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(DebeziumStream.class);
 
-  /** Enough for a healthy task to confirm its last offset. */
+  /**
+   * How long Debezium's task may take to stop before its sockets are closed. That is enough for a
+   * healthy task to confirm its last offset.
+   */
   private static final long ORDERLY_STOP_MILLIS = 2_000;
 
   private static final long FORCED_STOP_MILLIS = 10_000;
@@ -47,7 +50,10 @@ public final class DebeziumStream implements ChangeStream {
   private final UnrelatedTables unrelated;
   private final Position.Origin origin;
 
-  /** Equal to Debezium's, which is a new map for each record that Connect has to compare. */
+  /**
+   * The source partition of all records. It equals Debezium's, but Debezium creates a new map for
+   * each record, which Connect would have to compare.
+   */
   private final Map<String, String> partition;
 
   private Position previous = Position.NONE;
@@ -126,7 +132,10 @@ public final class DebeziumStream implements ChangeStream {
     }
   }
 
-  /** A proxy, because the interface differs between Connect versions. */
+  /**
+   * Wraps the context so that it returns this offset reader. It uses a proxy, because the interface
+   * differs between Connect versions.
+   */
   private static SourceTaskContext withReader(SourceTaskContext context, Reader reader) {
     return (SourceTaskContext)
         Proxy.newProxyInstance(
@@ -192,7 +201,10 @@ public final class DebeziumStream implements ChangeStream {
     return position == null ? null : new HashMap<>(position);
   }
 
-  /** Debezium waits for the server's answer, which never comes on a silently dropped connection. */
+  /**
+   * Stops Debezium's task, and closes its sockets if that takes too long. Debezium waits for the
+   * server's answer, which never comes on a silently dropped connection.
+   */
   @Override
   public void close() {
     Thread stopping = Daemons.named("outbox-stop-debezium").newThread(this::stopTask);

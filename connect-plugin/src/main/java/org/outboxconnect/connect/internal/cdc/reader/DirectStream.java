@@ -34,7 +34,10 @@ public final class DirectStream implements ChangeStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(DirectStream.class);
 
-  /** Ends a batch among changes that yield no record. */
+  /**
+   * Limits the messages that a poll reads, as a multiple of the batch size. That ends a batch even
+   * among changes that yield no record.
+   */
   private static final int MESSAGES_PER_RECORD = 8;
 
   private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
@@ -96,7 +99,10 @@ public final class DirectStream implements ChangeStream {
     }
   }
 
-  /** Returns the server's timeout for this connection, in milliseconds. */
+  /**
+   * Applies the session settings, and returns this connection's {@code wal_sender_timeout} in
+   * milliseconds.
+   */
   private long prepare() throws SQLException {
     PgOutput.SESSION.apply(connection);
     return Queries.one(
@@ -120,7 +126,10 @@ public final class DirectStream implements ChangeStream {
         .start();
   }
 
-  /** A read that is stuck in a message holds the driver's lock, so it blocks these calls too. */
+  /**
+   * Runs a call of the driver, and aborts the connection if it takes too long. A read that is stuck
+   * in a message holds the driver's lock, so it blocks these calls too.
+   */
   private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
     try {

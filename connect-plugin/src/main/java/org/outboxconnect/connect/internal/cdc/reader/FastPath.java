@@ -57,7 +57,10 @@ public final class FastPath {
         .map(key -> key + " is set");
   }
 
-  /** Debezium and the driver load one of our classes by name. */
+  /**
+   * Whether a class has the plugin's class loader. Debezium and the driver need that, because they
+   * load one of our classes by name.
+   */
   static boolean sharesClassLoader(String className) {
     try {
       return FastPath.class.getClassLoader().equals(Class.forName(className).getClassLoader());

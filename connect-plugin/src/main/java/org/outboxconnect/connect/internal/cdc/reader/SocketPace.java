@@ -6,12 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
 
-/** Decides how a reader of the replication connection waits. For one thread. */
+/** Decides how a reader of the replication connection waits. Not thread-safe. */
 public final class SocketPace {
 
   private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** From 20,000 messages per second on, waking up for each costs more than the message. */
+  /**
+   * The number of messages per window from which the reader counts as busy. From 20,000 messages
+   * per second on, waking up for each costs more than the message.
+   */
   private static final int BUSY_MESSAGES_PER_WINDOW = 200;
 
   private static final long BUSY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -23,12 +26,12 @@ public final class SocketPace {
   /** Starts without a backlog. */
   public SocketPace() {}
 
-  /** Call it for each message. */
+  /** Counts a message. Call it for each one. */
   public void count() {
     messages++;
   }
 
-  /** Call it when the socket is empty. During a backlog it pauses, and returns true. */
+  /** Pauses during a backlog, and returns whether it did. Call it when the socket is empty. */
   public boolean pauseIfBusy() {
     long elapsed = System.nanoTime() - windowStart;
     if (elapsed >= WINDOW_NANOS) {
@@ -43,7 +46,8 @@ public final class SocketPace {
   }
 
   /**
-   * Waits between calls of the driver, whose lock stays free for confirmations and keep-alives.
+   * Waits until the socket has bytes to read. It waits outside the driver, whose lock stays free
+   * for confirmations and keep-alives.
    *
    * @return whether bytes have arrived before the deadline, in the time of {@link System#nanoTime}
    */

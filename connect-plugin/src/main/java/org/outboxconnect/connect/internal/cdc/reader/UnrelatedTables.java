@@ -43,7 +43,9 @@ final class UnrelatedTables {
     this.config = config;
   }
 
-  /** Finds them, and returns the value for Debezium's {@code table.exclude.list}. */
+  /**
+   * Finds the unrelated tables, and returns the value for Debezium's {@code table.exclude.list}.
+   */
   String find() throws SQLException {
     excluded.addAll(database.query(WITHOUT_EVENTS, row -> row.getString(1)));
     publishesAllTables = database.one(ALL_TABLES, row -> row.getBoolean(1), config.publication());
@@ -53,7 +55,10 @@ final class UnrelatedTables {
         .collect(Collectors.joining("|", "(?-i:", ")"));
   }
 
-  /** Debezium splits the list at commas, so even these are written as code points. */
+  /**
+   * Escapes a table's name for a regular expression. Special characters are written as code points,
+   * including commas, at which Debezium splits the list.
+   */
   private static String escaped(String name) {
     return name.codePoints()
         .mapToObj(
@@ -80,7 +85,10 @@ final class UnrelatedTables {
     }
   }
 
-  /** A publication of all tables does not say which ones matter, so the registry decides. */
+  /**
+   * Returns the tables that must not be excluded, which are normally the published ones. A
+   * publication of all tables does not say which ones matter, so the registry decides then.
+   */
   private Set<String> wanted() throws SQLException {
     Set<String> tables = new HashSet<>();
     if (publishesAllTables) {

@@ -4,7 +4,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.connect.errors.ConnectException;
 
-/** With the slim archive, Debezium and the driver are whatever the plugin folder contains. */
+/**
+ * Checks the versions of Debezium and the driver. With the slim archive, they are whatever the
+ * plugin folder contains.
+ */
 final class Versions {
 
   private static final Pattern MAJOR_MINOR = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
@@ -29,7 +32,10 @@ final class Versions {
     }
   }
 
-  /** A version that cannot be parsed counts as a current one. */
+  /**
+   * Whether a version is older than the given one. A version that cannot be parsed counts as a
+   * current one.
+   */
   private static boolean isBefore(String version, int major, int minor) {
     Matcher parts = MAJOR_MINOR.matcher(version);
     if (!parts.lookingAt()) {

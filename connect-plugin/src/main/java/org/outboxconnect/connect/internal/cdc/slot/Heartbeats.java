@@ -42,7 +42,10 @@ public final class Heartbeats {
     storedMicros.set(offset.commitMicros() - 1); // its own transaction may be incomplete
   }
 
-  /** One is due early when the relay has caught up, so that a restart adds less to the age. */
+  /**
+   * Whether a heartbeat is due. One is due early when the relay has caught up, so that a restart
+   * adds less to the age of the acknowledged time.
+   */
   public boolean isDue() {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;

@@ -26,12 +26,16 @@ public final class Slot {
   private static final Logger LOG = LoggerFactory.getLogger(Slot.class);
 
   /**
-   * Temporary files, disk, memory, program limits and cancellation. A peek stores whole
-   * transactions, so it would fail on every retry, whereas streaming stores nothing.
+   * Matches the SQLSTATEs of an exceeded limit: temporary files, disk, memory, program limits and
+   * cancellation. A peek stores whole transactions, so it would fail on every retry, whereas
+   * streaming stores nothing.
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
-  /** What the standbys have to reach. A task keeps it, or one that lags would never catch up. */
+  /**
+   * The LSN that the standbys have to reach before the slot passes a spill. A task keeps it across
+   * sessions, because a lagging standby would never catch up with a new LSN each time.
+   */
   public static final class SpillWait {
     private long lastSpilledMicros;
     private long storedBeforeLsn;

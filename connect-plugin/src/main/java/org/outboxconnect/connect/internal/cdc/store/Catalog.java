@@ -13,7 +13,10 @@ public interface Catalog {
    */
   List<String> installations();
 
-  /** Each tenant schema may have run its own migrations. */
+  /**
+   * Searches for the installations again. There can be several, because each tenant schema may have
+   * run its own migrations.
+   */
   void findInstallations() throws SQLException;
 
   /** The columns of an outbox, by name. */
@@ -23,9 +26,10 @@ public interface Catalog {
   boolean mayBeOutbox(String schema, String table, List<String> columns) throws SQLException;
 
   /**
-   * Whether such a table is a backup or an archive, which is published only because all tables are.
+   * Whether a table that no registry lists is a backup or an archive, which is published only
+   * because all tables are.
    *
-   * @param transactionId has inserted into it
+   * @param transactionId the transaction that has inserted into the table
    */
   boolean isCopy(String schema, String table, long transactionId)
       throws SQLException, InterruptedException;

@@ -10,7 +10,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
  */
 public interface CdcStore extends AutoCloseable {
 
-  /** Calls to this store that are repeated, so that one round of them can be skipped. */
+  /** A round of calls to this store. The rounds are repeated, so one of them can be skipped. */
   interface PeriodicWork {
     void run() throws SQLException;
   }

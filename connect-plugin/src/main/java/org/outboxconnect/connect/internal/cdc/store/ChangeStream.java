@@ -24,8 +24,8 @@ public interface ChangeStream extends AutoCloseable {
   default void verify(Moment moment) throws SQLException {}
 
   /**
-   * Call it before the next poll. The receipt covers the record of every change of the last poll,
-   * except those that are held or dropped.
+   * Takes the receipt that covers the record of every change of the last poll, except those that
+   * are held or dropped. Call it before the next poll.
    */
   default void sent(Receipt receipt) {}
 

@@ -10,7 +10,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 /** The rows that writers have left in the outboxes, because they could not rely on the slot. */
 public interface FallbackStore {
 
-  /** So many rows fit into the heap even if each payload has 900 kB. */
+  /** The number of rows that fit into the heap even if each payload has 900 kB. */
   int ROWS_OF_ANY_SIZE = 32;
 
   /** A moment, and whether the slot may have had fallback rows to publish after it. */
@@ -35,7 +35,10 @@ public interface FallbackStore {
   /** Throws {@link InactiveSlotException} unless the slot is being read. */
   Observation observe() throws SQLException;
 
-  /** Returns a page of flags more than the given number, if there are that many. */
+  /**
+   * Returns the first flags. It reads one page more than the number in flight, if there are that
+   * many.
+   */
   Flags flags(int inFlight) throws SQLException;
 
   /** The first of these flags, at least one, whose rows fit into the heap together. */

@@ -7,8 +7,8 @@ import java.util.Set;
 /**
  * What a check of the database has found, if nothing prevents streaming.
  *
- * @param installationOfOutbox of each outbox in the publication, which is given as schema.table
- * @param activeInstallations those that have a table in the publication
+ * @param installationOfOutbox the installation of each outbox in the publication, by schema.table
+ * @param activeInstallations the installations that have a table in the publication
  */
 public record Findings(
     Map<String, String> installationOfOutbox,

@@ -2,11 +2,11 @@ package org.outboxconnect.connect.internal.cdc.store;
 
 /** What a held event waits for. */
 public enum HeldState {
-  /** For an operator. */
+  /** The event waits for an operator. */
   PARKED,
   /**
-   * For an earlier event of its aggregate, for a parked event that holds its topic, or for the
-   * relay.
+   * The event waits for an earlier event of its aggregate, for a parked event that holds its topic,
+   * or for the relay.
    */
   QUEUED,
   TOPIC_DENIED,

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 public interface HeldStore {
 
   /**
-   * A row of an outbox as texts.
+   * A row of an outbox, with its values as strings.
    *
    * @param types the names of {@code ColumnType}
    */
   record Columns(List<String> names, List<String> types, List<@Nullable String> texts) {
 
-    /** False for a malformed message. */
+    /** Whether the row is an event. That is false for a malformed message. */
     public boolean isEvent() {
       return names.contains("payload");
     }
@@ -69,10 +69,10 @@ public interface HeldStore {
   record Update(long sequence, String topic, HoldReason reason) {}
 
   /**
-   * What operators have left.
+   * The state of the held events after the operators' last change.
    *
-   * @param count rises whenever one retries or discards an event
-   * @param parkedTopics those that have refused two events in a short time
+   * @param count a number that rises whenever an operator retries or discards an event
+   * @param parkedTopics the topics that have refused two events in a short time
    */
   record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
 
@@ -83,10 +83,13 @@ public interface HeldStore {
    */
   record Failed(long sequence, long aggregate, String reason, int attempts) {}
 
-  /** Whether the schema has the next two calls. Without them, only an operator retries an event. */
+  /**
+   * Whether the schema supports {@link #failed} and {@link #parked}. Without them, only an operator
+   * retries an event.
+   */
   boolean canRetry();
 
-  /** All such events. */
+  /** Returns all events that were parked after they had failed a task. */
   List<Failed> failed() throws SQLException;
 
   /**
@@ -98,7 +101,7 @@ public interface HeldStore {
   /** Passes on each aggregate that has rows. */
   void forEachAggregate(LongConsumer action) throws SQLException;
 
-  /** Those of the aggregates that have rows. */
+  /** Returns those of the given aggregates that have held events. */
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
   /**
@@ -122,8 +125,9 @@ public interface HeldStore {
   List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
 
   /**
-   * Empty if the count is still the known one, or while the table is locked. With a negative count
-   * it waits for the lock, because the caller does not know yet which topics are held.
+   * Returns the operators' changes. The result is empty if the count is still the known one, or
+   * while the table is locked. With a negative count it waits for the lock, because the caller does
+   * not know yet which topics are held.
    */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
@@ -143,7 +147,10 @@ public interface HeldStore {
 
   void update(List<Update> updates) throws SQLException;
 
-  /** Parks an event that has failed the task. The second of a topic also holds that topic. */
+  /**
+   * Parks an event that has failed the task. The second such event of a topic also holds that
+   * topic.
+   */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 
   /** Deletes acknowledged events, and marks their retained rows. */

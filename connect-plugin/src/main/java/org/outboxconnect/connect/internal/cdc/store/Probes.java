@@ -8,7 +8,10 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 /** Checks that the stream still carries the rows of each outbox. It decides nothing about order. */
 public interface Probes {
 
-  /** Call it before writing a heartbeat. It does nothing while the previous round is open. */
+  /**
+   * Begins a round of probes, unless the previous round is still open. Call it before writing a
+   * heartbeat.
+   */
   void beginRound() throws SQLException;
 
   /** Notes a row of an outbox, and returns whether it is an event rather than a probe. */

@@ -22,7 +22,10 @@ public interface SlotStore {
    */
   boolean precedesRetirement(Position position) throws SQLException;
 
-  /** Must precede every confirmation, or the slot looks as if something else had moved it. */
+  /**
+   * Records in the database that the relay is confirming an LSN. It must precede every
+   * confirmation, or the slot looks as if something else had moved it.
+   */
   void recordConfirmation(long lsn) throws SQLException;
 
   /** Confirms an LSN while the slot is idle. */
@@ -32,10 +35,10 @@ public interface SlotStore {
 
   void reportGap(String reason) throws SQLException;
 
-  /** No change has been written at or after this LSN. */
+  /** Returns the end of the WAL. No change has been written at or after this LSN. */
   long endOfWal() throws SQLException;
 
-  /** All that has been committed is before this LSN. */
+  /** Returns the LSN up to which the WAL is flushed. All that has been committed is before it. */
   long flushedLsn() throws SQLException;
 
   /** A standby that could take the slot over, and has not received the WAL up to an LSN. */

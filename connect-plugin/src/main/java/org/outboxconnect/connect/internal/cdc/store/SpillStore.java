@@ -36,7 +36,8 @@ public interface SpillStore {
   /**
    * The result of a deletion.
    *
-   * @param until less than requested if the next change shares its LSN with the last ones
+   * @param until the last deleted sequence number; less than requested if the next change shares
+   *     its LSN with the last ones
    */
   record Deleted(long until, long events) {}
 

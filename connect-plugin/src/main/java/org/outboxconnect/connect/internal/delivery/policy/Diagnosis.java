@@ -14,15 +14,18 @@ public record Diagnosis(String cause, Kind kind) {
 
   /** How the copy has behaved. */
   public enum Kind {
-    /** It passes the event, or cannot be created. So a probe cannot tell when the fault ends. */
+    /**
+     * The copy passes the event, or cannot be created. A probe therefore cannot tell when the fault
+     * ends.
+     */
     NOT_REPEATED,
-    /** It fails too. */
+    /** The copy fails too. */
     REPEATED,
-    /** It fails too, with a timeout, a network error or a {@code RetriableException}. */
+    /** The copy fails too, with a timeout, a network error or a {@code RetriableException}. */
     UNREACHABLE
   }
 
-  /** With the simple name of an exception's class as the cause. */
+  /** Creates a diagnosis whose cause is the simple name of the exception's class. */
   public static Diagnosis of(Throwable error, Kind kind) {
     String name = error.getClass().getName().replaceAll(".*[.$](?=\\D)", "");
     return new Diagnosis(name.substring(0, Math.min(name.length(), 60)), kind);

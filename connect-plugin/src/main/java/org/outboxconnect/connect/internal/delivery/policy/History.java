@@ -27,34 +27,40 @@ public record History(
   public static final History NONE =
       new History(Origin.NONE, Map.of(), Map.of(), Suspects.NONE, List.of(), 0);
 
-  /** The history has to fit a restart request. */
+  /** The most diagnosed events that are kept, because the history has to fit a restart request. */
   private static final int MAX_DIAGNOSED = 50;
 
   /** Why the previous task has asked for a successor. */
   public enum Origin {
-    /** No task has. */
+    /** No task has asked for one. */
     NONE,
     FAULT,
-    /** Its producer's metrics had disappeared. */
+    /** The metrics of the previous task's producer had disappeared. */
     METRICS
   }
 
-  /** What a topic has done to a task. */
+  /** The kind of problem that a task has had with a topic. */
   public enum Fault {
     /** Kafka was reachable and did not acknowledge a record, although it reported no fault. */
     STALLED,
-    /** It was denied, or a partition was unavailable. The successor holds that while it lasts. */
+    /**
+     * The topic was denied, or a partition was unavailable. The successor holds the affected events
+     * while that lasts.
+     */
     UNWRITABLE,
     /**
      * A partition was unavailable, and a record stalled that was expected to go to another one. The
      * successor holds the whole topic while any partition is unavailable.
      */
     MISPREDICTED,
-    /** Nothing has created it. The successor holds it while it is missing. */
+    /** Nothing has created the topic. The successor holds its events while it is missing. */
     MISSING,
-    /** Nothing has created it, and its events cannot be held. The successor fails. */
+    /** Nothing has created the topic, and its events cannot be held. The successor fails. */
     BLOCKING,
-    /** It has refused one of several records in flight. The successor sends its records alone. */
+    /**
+     * The topic has refused one of several records in flight. The successor sends its records
+     * alone.
+     */
     REFUSING
   }
 
@@ -68,12 +74,12 @@ public record History(
     /** How long a stall stands in for {@code min.insync.replicas}, which an operator may lower. */
     private static final long STALL_EVIDENCE_MILLIS = 300_000;
 
-    /** Whether it still shows that {@link #fewestInSync} replicas are too few. */
+    /** Whether the note still shows that {@link #fewestInSync} replicas are too few. */
     public boolean provesTooFew(long nowMillis) {
       return fewestInSync > 0 && nowMillis - atMillis < STALL_EVIDENCE_MILLIS;
     }
 
-    /** Whether its verdict was to hold the topic. */
+    /** Whether the verdict for this fault was to hold the topic. */
     public boolean holdsTopic() {
       return fault == Fault.UNWRITABLE
           || fault == Fault.MISPREDICTED
@@ -95,12 +101,12 @@ public record History(
         .toList();
   }
 
-  /** Whether a delivered event can change it. */
+  /** Whether a delivered event can change the history. */
   public boolean awaitsDelivery() {
     return failures > 0 || !suspects.isEmpty() || !diagnosed.isEmpty();
   }
 
-  /** After Kafka has acknowledged an event. */
+  /** Returns the history after Kafka has acknowledged an event. */
   public History afterDelivery(Suspects.Event event) {
     return new History(
         origin, windows, topics, suspects.without(event), diagnosedWithout(event), 0);

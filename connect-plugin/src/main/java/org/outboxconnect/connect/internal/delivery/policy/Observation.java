@@ -22,7 +22,7 @@ public sealed interface Observation {
    *
    * @param steadySeconds for how long Kafka has been answering, and saying the same about the
    *     topics
-   * @param topics those with records in flight
+   * @param topics the topics with records in flight
    * @param awaitedTopic a missing topic for which the task's thread is blocked
    */
   record Stall(
@@ -63,7 +63,8 @@ public sealed interface Observation {
    * The records in flight for one topic.
    *
    * @param seconds for how long the oldest has been in flight
-   * @param isAnyForUnavailablePartition by the task's prediction of their partitions
+   * @param isAnyForUnavailablePartition whether the task predicts an unavailable partition for any
+   *     of them
    */
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
@@ -88,7 +89,7 @@ public sealed interface Observation {
       Event event, Diagnosis diagnosis, boolean isOldest, Passed passed, Parking parking)
       implements Observation {}
 
-  /** The same at a heartbeat. */
+  /** An SMT, a converter or the producer has failed the task at a heartbeat. */
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
   /** An SMT has dropped an event that a probe or a diagnosis had run before. */
@@ -118,11 +119,11 @@ public sealed interface Observation {
 
   /** What parking means for an event. */
   enum Parking {
-    /** It is parked already, and this was an automatic retry. */
+    /** The event is parked already, and this was an automatic retry. */
     REPEATED,
-    /** The relay retries it by itself. */
+    /** The relay retries the event automatically. */
     TEMPORARY,
-    /** Only an operator retries it, because the outbox schema is too old. */
+    /** Only an operator retries the event, because the outbox schema is too old. */
     FINAL
   }
 }

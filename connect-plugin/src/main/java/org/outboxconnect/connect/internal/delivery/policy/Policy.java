@@ -25,28 +25,41 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
  * The one place that decides whether a task retries, holds a topic, parks an event or restarts.
  *
  * @param holdsTopics whether the task can ask Kafka about a topic, and hold its events
- * @param heartbeatTopic null if the relay sends none; it cannot be held
+ * @param heartbeatTopic the topic of the heartbeats, which cannot be held; null if the relay sends
+ *     none
  */
 public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
 
-  /** By the number of tasks in a row that have failed without delivering or parking an event. */
+  /**
+   * The backoff before a restart, indexed by the number of tasks in a row that have failed without
+   * delivering or parking an event.
+   */
   private static final List<Integer> BACKOFF_SECONDS = List.of(0, 0, 0, 2, 4, 8, 15, 30);
 
-  /** For a failure that a successor is unlikely to get past at once. */
+  /** The shortest backoff after a failure that a successor is unlikely to get past at once. */
   private static final int OUTAGE_BACKOFF_SECONDS = 5;
 
-  /** A restart takes up to 10 seconds. A later one is the operator's. */
+  /**
+   * How long after a request a new task counts as its result. A restart takes up to 10 seconds, so
+   * a later one is the operator's.
+   */
   private static final long RESTART_MILLIS = 20_000;
 
   private static final int HEALTHY_SECONDS = 10;
 
-  /** So many skipped events in a row hold a topic, which could otherwise fill the engine. */
+  /**
+   * The most events of a topic that may be skipped in a row before the topic is held. They could
+   * otherwise fill the engine.
+   */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
   private static final int SUSPECT_EVENT_SECONDS = 5;
   private static final int SUSPECT_TOPIC_SECONDS = 60;
 
-  /** Has no effect: the caller carries out the verdict. */
+  /**
+   * Returns the verdict for an observation. It has no side effect: the caller carries out the
+   * verdict.
+   */
   public Verdict decide(Observation observation, History history, long nowMillis) {
     if (observation instanceof Stall stall) {
       return new StallRules(this, stall, history, nowMillis).decide();
@@ -82,7 +95,8 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * The missing topics for which a new task has to fail, which its blocked predecessor could not.
+   * Returns the missing topics for which a new task has to fail. Its predecessor was blocked, and
+   * so could not fail itself.
    */
   public List<String> blockingTopics(History history, long nowMillis) {
     List<String> topics =
@@ -103,8 +117,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Connect starts a task while its stuck predecessor is still closing. That unregisters the new
-   * producer's MBeans, which have the same names. A task that is not stuck stops in time.
+   * Restarts a healthy task whose producer has lost its metrics. Connect starts a task while its
+   * stuck predecessor is still closing. That unregisters the new producer's MBeans, which have the
+   * same names. A task that is not stuck stops in time.
    */
   private static Verdict withoutMetrics(MetricsMissing missing, History history) {
     return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS
@@ -115,7 +130,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
         : Verdict.CONTINUE;
   }
 
-  /** The polling relay has no heartbeat to wait for, so it gives other events some time. */
+  /**
+   * Delays a suspect shortly after the task's start. The polling relay has no heartbeat to wait
+   * for, so it gives other events some time to go first.
+   */
   private static Verdict beforeSuspect(SuspectIsNext next, History history) {
     if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
         && history.suspects().containsTopicOf(next.event())) {
@@ -138,8 +156,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * The successor lets other events go first, and then sends a suspect alone. While nothing passes,
-   * it is an outage, and the restarts back off.
+   * Parks or retries an event that has failed the task. For a retry, the successor lets other
+   * events go first, and then sends the suspect alone. While nothing passes, the failure counts as
+   * an outage, and the restarts back off.
    */
   private static Verdict afterFailure(FailedAtEvent failed, History history) {
     Suspects suspects = history.suspects();
@@ -161,13 +180,16 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
         failure + " The event is retried before it can be parked.");
   }
 
-  /** If the event is not at fault, a probe finds the end of the outage, however long that is. */
+  /**
+   * Whether the relay would retry the parked event automatically. If the event is not at fault, a
+   * probe then finds the end of the outage, however long that is.
+   */
   private static boolean isParkingHarmless(FailedAtEvent failed) {
     return failed.parking() == Parking.REPEATED
         || (failed.parking() == Parking.TEMPORARY && failed.diagnosis().canBeProbed());
   }
 
-  /** It has failed twice, although something else passes. */
+  /** Whether the event is at fault: it has failed twice, although something else passes. */
   private static boolean isAtFault(FailedAtEvent failed, Suspects suspects) {
     return suspects.contains(failed.event())
         && switch (failed.passed()) {

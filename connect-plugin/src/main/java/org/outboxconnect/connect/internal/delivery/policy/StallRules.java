@@ -18,10 +18,10 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * The part of the {@link Policy} for a record that stays in the producer. That retries forever, and
- * only a restart takes a record away from it. The task restarts only if its successor can do
- * better: hold the partition, create the topic again, choose a partition that exists, or send
- * smaller batches. Otherwise the record waits in the producer, and the events of the other
+ * The part of the {@link Policy} for a record that stays in the producer. The producer retries
+ * forever, and only a restart takes a record away from it. The task restarts only if its successor
+ * can do better: hold the partition, create the topic again, choose a partition that exists, or
+ * send smaller batches. Otherwise the record waits in the producer, and the events of the other
  * partitions pass it.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
@@ -35,14 +35,17 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   /** A stall that begins this soon after a restart is the same one. */
   private static final long SAME_STALL_MILLIS = 60_000;
 
-  /** A broker creates a topic or elects a leader within this time. */
+  /**
+   * How long Kafka's answers must stay the same before the task acts on them. A broker creates a
+   * topic or elects a leader within this time.
+   */
   private static final int CONFIRMED_SECONDS = 3;
 
   private static final int SPLIT_SECONDS = 3;
   private static final int MANY_SPLITS = 100;
   private static final int MAX_NAMED_TOPICS = 5;
 
-  /** Kafka's default batch size. */
+  /** The largest window that a topic gets, which is Kafka's default batch size. */
   private static final long FIRST_WINDOW = 16_384;
 
   private static final long SMALLEST_WINDOW = 1_024;
@@ -84,7 +87,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
         .findFirst();
   }
 
-  /** An SMT can have chosen a topic that no record in flight is known by. */
+  /**
+   * Whether a successor could hold the topic's events. That needs a record in flight that is
+   * expected to go there, because an SMT can have chosen the topic.
+   */
   private boolean canHold(String topic) {
     return policy.canHold(topic) && stall.topics().containsKey(topic);
   }
@@ -146,7 +152,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
             .formatted(stall.oldest().topic()));
   }
 
-  /** Connect creates a topic only once per task. */
+  /**
+   * Restarts the task for a missing topic. If the topic has existed, the successor retries, because
+   * Connect creates a topic only once per task. Otherwise it holds the topic's events.
+   */
   private Verdict whileMissing(String topic) {
     String stalled =
         "Kafka has not acknowledged a record for topic [%s], which does not exist. "
@@ -249,8 +258,9 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Before Kafka 4.2, the producer splits a batch that is too large into one of the same size. Its
-   * metrics do not name the topic, and under exactly-once, healthy topics are in flight too.
+   * Restarts the task with smaller windows, which limit the producer's batches. Before Kafka 4.2,
+   * the producer splits a batch that is too large into one of the same size. Its metrics do not
+   * name the topic, and under exactly-once, healthy topics are in flight too.
    */
   private Verdict restartWithSmallerBatches() {
     Map<String, Long> sent = new TreeMap<>();

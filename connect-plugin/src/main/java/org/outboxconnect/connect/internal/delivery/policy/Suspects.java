@@ -55,7 +55,10 @@ public record Suspects(Map<String, String> byTopic) {
     return new Suspects(more);
   }
 
-  /** Gives the other events of all suspected topics a turn, or none could ever pass. */
+  /**
+   * Makes this event the only suspect of its topic, and clears every topic that is suspected as a
+   * whole. That gives their other events a turn, or none could ever pass.
+   */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);
     single.values().removeIf(WHOLE_TOPIC::equals);

@@ -3,10 +3,10 @@ package org.outboxconnect.connect.internal.delivery.policy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What follows an {@link Observation}.
+ * The policy's decision about an {@link Observation}.
  *
  * @param restart null if the task continues, or stays failed
- * @param explanation for operators, without content; may be empty
+ * @param explanation the text for operators, without the event's content; may be empty
  */
 public record Verdict(Action action, @Nullable Restart restart, String explanation) {
 
@@ -15,11 +15,11 @@ public record Verdict(Action action, @Nullable Restart restart, String explanati
   /** What happens to the event that the observation is about. */
   public enum Action {
     NONE,
-    /** It is sent again, however often, because nothing shows that it is at fault. */
+    /** The event is sent again, however often, because nothing shows that it is at fault. */
     RETRY,
-    /** It is sent again, and parked after its last attempt. */
+    /** The event is sent again, and parked after its last attempt. */
     RETRY_AND_COUNT,
-    /** It waits with the other events of its topic. */
+    /** The event waits with the other events of its topic. */
     HOLD_TOPIC,
     PARK
   }

@@ -29,7 +29,7 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   private volatile boolean full;
 
   /**
-   * @param maxSize in characters and bytes; a batch exceeds it by at most one record
+   * @param maxSize the size limit in characters and bytes; a batch exceeds it by at most one record
    */
   HandOver(int maxRecords, long maxSize) {
     this.maxRecords = maxRecords;
@@ -50,7 +50,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
     }
   }
 
-  /** Unlike Debezium's estimate, this does not encode the strings. */
+  /**
+   * Estimates the size of a value. Unlike Debezium's estimate, this does not encode the strings.
+   */
   private static long sizeOf(@Nullable Object value) {
     if (value instanceof String text) {
       return text.length();
@@ -113,7 +115,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
     return taken;
   }
 
-  /** Debezium's own poll calls this only between a failure and its report. */
+  /**
+   * Removes the first record. Debezium's own poll calls this only between a failure and its report.
+   */
   @Override
   public synchronized @Nullable DataChangeEvent poll() {
     count = Math.max(0, count - 1);

@@ -20,7 +20,8 @@ public final class SampledLag extends PostgresSourceInfoStructMaker {
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * Debezium creates several makers. Connect compares their schemas by content unless identical.
+   * The schemas that all instances share. Debezium creates several makers, and Connect compares
+   * their schemas by content unless they are identical.
    */
   private static final Map<Schema, Schema> SCHEMAS = new ConcurrentHashMap<>();
 

@@ -22,7 +22,10 @@ final class WaitingStream implements ReplicationStream {
     this.idleMillis = idleMillis;
   }
 
-  /** Returns false after the idle time, so that Debezium can check whether it has been stopped. */
+  /**
+   * Processes the next message, and waits for one if necessary. Returns false after the idle time,
+   * so that Debezium can check whether it has been stopped.
+   */
   @Override
   public boolean readPending(ReplicationMessageProcessor processor)
       throws SQLException, InterruptedException {

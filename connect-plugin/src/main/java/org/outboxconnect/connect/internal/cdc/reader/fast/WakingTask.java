@@ -35,7 +35,10 @@ public final class WakingTask extends PostgresConnectorTask {
     this.idleMillis = idleMillis;
   }
 
-  /** Not through a service manifest, which every Debezium connector of the folder would load. */
+  /**
+   * Registers the hand-over as Debezium's queue. It does not use a service manifest, which every
+   * Debezium connector of the folder would load.
+   */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
     super.registerServiceProviders(registry);
@@ -75,7 +78,10 @@ public final class WakingTask extends PostgresConnectorTask {
     return hasFailed ? super.doPoll() : handOver.take(idleMillis); // Debezium's poll throws it
   }
 
-  /** Debezium confirms the offset at the start of the next poll. */
+  /**
+   * Requests a commit and ends the current poll, because Debezium confirms the offset only at the
+   * start of the next poll.
+   */
   @Override
   public void commit() throws InterruptedException {
     super.commit();
