@@ -1,4 +1,5 @@
--- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
+-- only in optional arguments, but then rejects calls as ambiguous.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

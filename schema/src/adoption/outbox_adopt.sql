@@ -1,4 +1,5 @@
--- A procedure that commits can have no SET clause, so the work is in functions.
+-- Runs the steps of an adoption, and commits between them. A procedure that commits can have no SET clause, so the work
+-- is in functions.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
   header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
@@ -152,7 +153,8 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_warn_order(outbox_adoptions) IS
   'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
 
--- PL/pgSQL cannot catch the error of a COMMIT in a transaction block, but that error shows this name.
+-- Commits, and therefore fails in a transaction block. PL/pgSQL cannot catch that error, but the error shows this
+-- procedure's name, which tells the caller what to do.
 CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
 LANGUAGE plpgsql
 AS $procedure$

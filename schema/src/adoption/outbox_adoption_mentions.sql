@@ -1,3 +1,4 @@
+-- Returns whether SQL code contains a name as a whole word, ignoring case.
 CREATE FUNCTION outbox_adoption_mentions(code text, name text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

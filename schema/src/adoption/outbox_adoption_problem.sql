@@ -1,3 +1,5 @@
+-- Returns the code and the message of a fault in one of the adoptions that forward to an outbox, or NULLs if none has
+-- one.
 CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -65,7 +65,9 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Lets OutboxWriter and housekeeping use the adopted table's name. Events take their ID from its sequence while that exists.
+-- Creates write functions that are named after the adopted table, and grants the privileges that they and housekeeping
+-- need. OutboxWriter and housekeeping can then use that table's name. Events take their ID from its sequence while that
+-- exists.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -127,6 +129,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_aliases(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
+-- Reports a finished adoption in a notice. It warns if the previous relay's slot was not taken over, and about other
+-- tables in the publication that look like outboxes.
 CREATE FUNCTION outbox_report_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. It
+-- refuses if some inserts are not being forwarded, because the rows may then be unpublished.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- The base type of a column, or NULL if it does not exist.
+-- Returns the base type of a column, or NULL if the column does not exist.
 CREATE FUNCTION outbox_column_type(source_table regclass, column_name text) RETURNS regtype
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

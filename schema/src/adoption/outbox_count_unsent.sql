@@ -1,3 +1,4 @@
+-- Counts the rows of an adopted table that have yet to be sent, and all of its rows.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Describes an adoption's mapping for the operator: the mapped columns, the columns that are not sent, and what inserts
+-- must satisfy.
 CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

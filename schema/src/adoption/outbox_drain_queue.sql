@@ -1,4 +1,4 @@
--- Writes up to 250 queued events to the outbox.
+-- Writes queued events to the outbox in batches of 250, and at most 20 batches per call.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -134,7 +134,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
 
--- Each element is "column" or "column:header".
+-- Checks the argument header_columns, and converts it to a JSON object with the column of each header. Each element is
+-- "column" or "column:header".
 CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Combines the headers that an adopted row stores with the added ones, which take precedence. It drops the stored
+-- headers that the relay sets itself.
 CREATE FUNCTION outbox_merge_headers(stored text, added jsonb) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Writers queue behind a lock request, so it gives up after max_pause. The first lock blocks no writer, and ends an autovacuum.
+-- Tries to lock a table against writers, and returns whether it has the lock. Writers queue behind a lock request, so
+-- it gives up after max_pause. The first of its two locks blocks no writer, and ends an autovacuum.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql

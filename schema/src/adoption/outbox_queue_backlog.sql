@@ -1,3 +1,5 @@
+-- Queues the events that the previous relay has not published, and returns their number. If they come from a slot, it
+-- also lets the outbox take that slot over.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -18,7 +20,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_queue_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- The rest of a query after FROM, for the unpublished events in their order.
+-- Returns the part of a query after FROM that selects the unpublished events in their order, from the slot or from the
+-- table.
 CREATE FUNCTION outbox_template_backlog(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -43,7 +46,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- The outbox moves to the previous relay's slot, unless it has a relay or a slot of its own.
+-- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

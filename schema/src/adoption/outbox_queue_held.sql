@@ -1,3 +1,4 @@
+-- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Queues the rows that "source" selects, before all rows that the trigger queues. Those may be among them.
+-- Queues the rows that "source" selects, before all rows that the trigger queues. The trigger may have queued some of
+-- the same rows.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

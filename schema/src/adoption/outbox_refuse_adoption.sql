@@ -1,3 +1,5 @@
+-- Raises the error with which an adoption is refused. For outboxctl, it writes the arguments in the hint as
+-- command-line options.
 CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- The connector skips the rows of other tables, and then confirms them. In another relay's slot, these can be events.
+-- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of other tables, and then
+-- confirms them. In another relay's slot, those rows can be undelivered events of a table that has yet to be adopted.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
--- The mapping: a select list that turns a row named "new" into an event. It parses no JSON, so it cannot fail. The relays
--- send the member __outbox.id as the header id.
+-- Returns a select list that turns a row named "new" into an event. The list parses no JSON, so it cannot fail. The
+-- relays send the member __outbox.id as the header id.
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -34,7 +34,8 @@ $function$;
 COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
--- Any other ID becomes a version 8 UUID, which is the same each time the row is mapped.
+-- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID becomes a version 8 UUID, which is
+-- the same each time the row is mapped.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -48,7 +49,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_event_id(uuid, text) IS 'Private: part of outbox_adopt.';
 
--- Reads the text of java.util.Properties, in which Debezium's outbox stores a trace context.
+-- Converts the text format of java.util.Properties to a JSON object. Debezium's outbox stores a trace context in that
+-- format.
 CREATE FUNCTION outbox_properties(properties text) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- The table's own record of what is published: a condition for the other rows, and the value that marks a row.
+-- Returns two SQL fragments for the column in which an adopted table records what is published: the condition for
+-- unpublished rows, and the assignment that marks a row.
 CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

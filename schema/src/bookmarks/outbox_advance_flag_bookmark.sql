@@ -1,6 +1,6 @@
--- Delivery relies on these bookmarks, so each is proven. A writer locks outbox_fallback before it reads the LSN of its
--- flag, and keeps the lock until its commit is visible. If nobody has that lock, every flag below an LSN that was read
--- beforehand is therefore visible to the next statement: that LSN is settled.
+-- Moves a shard's bookmark only as far as is proven safe, because delivery relies on it. A writer locks outbox_fallback
+-- before it reads the LSN of its flag, and keeps the lock until its commit is visible. If nobody has that lock, every
+-- flag below an LSN that was read beforehand is therefore visible to the next statement: that LSN is settled.
 CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

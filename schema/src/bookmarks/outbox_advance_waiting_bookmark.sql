@@ -1,6 +1,7 @@
--- A row can commit after one with a higher position. Its writer locks the outbox before it gets that position, and keeps
--- the lock until its commit is visible. So one call notes the last position and the transactions that have the lock,
--- and that position is settled for the first later call that finds none of them.
+-- Moves the bookmark only as far as a settled position, below which no further row can appear. A row can commit after
+-- one with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
+-- commit is visible. So one call notes the last position and the transactions that have the lock, and that position is
+-- settled for the first later call that finds none of them.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,4 +1,5 @@
--- A bookmark expires first for the relay that maintains it, so that readers never have to scan from the beginning.
+-- Reads a bookmark, unless it has expired or its basis has changed. A bookmark expires first for the relay that
+-- maintains it, so that readers never have to scan from the beginning.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -20,7 +20,8 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Restarting the sequence replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
+-- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox. Restarting the sequence
+-- replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Only recovery adds flags with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
+-- Returns a value that changes whenever flags may have been added before a shard's bookmark. Only recovery adds flags
+-- with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -1,4 +1,5 @@
--- Every event that is held or spilled takes a new place. A change of state keeps its time and its kind.
+-- Returns a value that changes whenever an event is held, or whenever one is spilled, because each takes a new place. A
+-- change of state does not affect it, because the event keeps its time and its kind.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- It writes only a change, because a long snapshot would keep every version of the row.
+-- Stores a bookmark. Unless it renews the bookmark, it writes only a change, because a long snapshot would keep every
+-- version of the row.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,9 @@
--- A deleted row stays in its index until VACUUM removes it, which a long snapshot prevents. A statement that looks for
--- the first row would pass all that a drained backlog has left. So the relay notes where each such scan can start.
+-- Records where the relay's repeated scans can start. A deleted row stays in its index until VACUUM removes it, which a
+-- long snapshot prevents. A statement that looks for the first row would otherwise pass all that a drained backlog has
+-- left.
 --
--- Losing a bookmark costs only time; outbox_note_new_rule explains its own row.
--- An unlogged table writes no WAL, and joins no publication of all tables.
+-- The table is unlogged, so it writes no WAL, and joins no publication of all tables. Losing a bookmark costs only
+-- time; outbox_note_new_rule explains why its own row may be lost too.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,

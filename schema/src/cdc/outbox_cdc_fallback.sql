@@ -32,7 +32,8 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
   'Private: the oldest fallback rows that the connector of a slot has to publish.';
 
--- Statistics from before an outage show an empty table, and the planner would then sort the whole backlog.
+-- Returns the oldest flags of a shard's fallback rows. It disables sorting, because statistics from before an outage
+-- show an empty table, and the planner would then sort the whole backlog.
 CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_sort = off

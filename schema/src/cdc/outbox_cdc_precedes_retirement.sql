@@ -1,4 +1,5 @@
--- After a move to another server, the LSN alone could belong to either WAL.
+-- Compares both the LSN and the commit time of an offset with the slot's retirement. After a move to another server,
+-- the LSN alone could belong to either WAL.
 CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- What the operator has to do next, in the order of the procedure.
+-- Returns what the operator has to do next. The checks are in the order of the resharding procedure.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text
 LANGUAGE sql

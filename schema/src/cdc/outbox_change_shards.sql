@@ -1,6 +1,6 @@
--- The new connectors go on where the old ones have stopped, so nobody waits, and only delivery pauses. Nothing
--- is lost, because the old slots have confirmed all that lies before the new ones; the order holds, because
--- the old connectors have ended before a new one starts. See
+-- Changes the number of shards without a lock. The new connectors continue where the old ones have stopped, so no
+-- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all that lies before
+-- the new ones. The order holds, because the old connectors have stopped before a new one starts. See
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',

@@ -1,5 +1,6 @@
--- Aurora does not support pg_walfile_name. From a promotion until the next checkpoint, only the recovery record has the new
--- timeline. That checkpoint clears the record, so the record is read first.
+-- Returns the server's system identifier and timeline. Aurora does not support pg_walfile_name. From a promotion until
+-- the next checkpoint, only the recovery record has the new timeline. That checkpoint clears the record, so the record
+-- is read first.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

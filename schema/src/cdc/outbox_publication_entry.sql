@@ -1,4 +1,5 @@
--- The rows of the catalog by which the publications of all shards have the table, and their versions.
+-- Returns the OIDs and versions of the catalog rows that put the table into the publications of all shards. The result
+-- changes if a publication is altered, or if the table is removed and added again.
 CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,5 +1,5 @@
--- The conditions are those under which outbox_write deletes its row, which says them without words for
--- the sake of speed; RelayObstacleIT holds the two together.
+-- Checks the slot and the publication of each shard. The conditions are those under which outbox_write deletes its row.
+-- For speed, that function tests them without building a message. RelayObstacleIT checks that the two agree.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text

@@ -1,3 +1,5 @@
+-- Returns why the slot of one shard would not deliver a row that is inserted now, or NULL. It turns the code from
+-- outbox_slot_check into a message.
 CREATE FUNCTION outbox_shard_obstacle(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

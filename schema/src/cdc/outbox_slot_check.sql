@@ -45,8 +45,10 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- By plpgsql, which looks only at what it runs: PostgreSQL 14 has none of this. A publication that has the
--- whole schema, too, doesn't filter, and neither does one that shows partitions under their own names.
+-- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. A publication
+-- that also has the whole schema does not filter, and neither does one that shows partitions under their own names. The
+-- function uses PL/pgSQL, which resolves only the statements that it runs, because PostgreSQL 14 lacks these catalog
+-- entries.
 CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,5 +1,6 @@
--- Otherwise they would look like progress once the clock has reached them. With acknowledged_at at -infinity, writers
--- copy every event, and outbox_beat distrusts the connector, which can still report times of the former clock.
+-- Discards the stored times that lie in the future, which would otherwise look like progress once the clock has reached
+-- them. With acknowledged_at at -infinity, writers copy every event, and outbox_beat distrusts the connector, which can
+-- still report times of the former clock.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

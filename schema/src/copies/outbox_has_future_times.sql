@@ -1,4 +1,5 @@
--- outboxctl spill sets forced_at one second ahead.
+-- Compares a slot's stored times with the clock. It allows forced_at one more second, because outboxctl spill sets it
+-- that far ahead.
 CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
+-- aggregate_id and event.
 CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

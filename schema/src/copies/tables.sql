@@ -48,7 +48,8 @@ COMMENT ON COLUMN outbox_copying.spilled_at IS
 COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
--- Not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail once its type changes.
+-- These values are not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail
+-- once its type changes.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,
   copy_after interval

@@ -1,3 +1,5 @@
+-- Returns the code and the message of the first problem with an outbox's held or spilled events: no connector sends
+-- them, or their topic is denied, missing, held or unavailable.
 CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Discards held events or releases them for a retry, and returns their IDs. It records them in outbox_held_discards, so
+-- that the relay omits them if the slot redelivers them.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Finishes a batch of corrected or discarded events by deleting their safety copies. After the last batch, it also
+-- makes the CDC relay read its held events again, and releases the changed events that the polling relay has parked.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- NULL if nothing is known, or if what is known speaks of another server, slot or publication, or of other shards.
+-- Returns the position above which the slot has seen every row of the outbox. It is NULL if no baseline is recorded, or
+-- if the recorded one belongs to another server, slot, publication or number of shards.
 CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,4 +1,4 @@
--- It also accepts an adopted table, and keeps the rows that wait for a replay.
+-- Deletes old published rows, except those that wait for a replay. It also accepts an adopted table.
 CREATE FUNCTION outbox_cleanup(
   keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
 ) RETURNS integer

@@ -1,5 +1,5 @@
--- What every shard has confirmed; NULL if one has no slot. The next one may be behind, so its rows would not
--- be published.
+-- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
+-- has no slot. That shard's next slot may be behind, so its rows would not be published.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

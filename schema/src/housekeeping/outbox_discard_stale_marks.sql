@@ -1,4 +1,6 @@
--- Debezium's own connector class does not publish fallback rows, and nothing else shows that its slot was recreated.
+-- Discards the baseline if there are fallback rows above it and no relay has registered, or if a partition was attached
+-- with rows above it. Debezium's PostgresConnector does not publish fallback rows, and nothing else shows that its slot
+-- was recreated.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Rows that were loaded with their own positions can lie above the sequence.
+-- Takes the greater of the sequence's last value and the highest unpublished position. Rows that were loaded with their
+-- own positions can lie above the sequence.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Deliberately not max(position): rows that are not committed yet have positions, too.
+-- Returns the last position that the outbox's sequence has handed out. It does not use max(position), because rows that
+-- are not committed yet have positions too.
 CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp

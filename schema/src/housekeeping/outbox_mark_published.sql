@@ -40,8 +40,9 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Two phases, because no row says when it was committed: note visible rows and then the end of the WAL,
--- which all their commits precede; mark them when the slot has confirmed that LSN. See
+-- Marks the rows that the previous call recorded, records the next batch, and returns how many it marked. It needs two
+-- phases, because no row says when it was committed. First it records the visible rows and then the end of the WAL,
+-- which all their commits precede. It marks them once the slot has confirmed that LSN. See
 -- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer

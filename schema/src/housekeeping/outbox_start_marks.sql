@@ -1,4 +1,5 @@
--- The position is read after the slot was seen: what gets a higher one is committed after it.
+-- Records a new baseline for an outbox, and discards the rows that were recorded for marking. The position is read
+-- after the caller has seen the slot, so a row with a higher position is committed after the slot was created.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- Small and hot for outbox_mark_published, and tells a slot's rows from those of the slot before it.
+-- This small, frequently updated table lets outbox_mark_published tell a slot's rows from those of the slot before it.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,

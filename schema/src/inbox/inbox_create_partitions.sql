@@ -1,4 +1,5 @@
--- A new table that is attached, and not CREATE TABLE ... PARTITION OF: that would lock out all consumers.
+-- Creates each partition as a new table, and then attaches it. CREATE TABLE ... PARTITION OF would lock out all
+-- consumers.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer

@@ -30,7 +30,8 @@ $procedure$;
 COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
 
--- One attempt in one transaction. Never waits for long: all consumers wait behind a waiting lock.
+-- Makes one attempt, in one transaction, to drop an empty partition. It returns why the partition was kept, or NULL. It
+-- never waits for long, because all consumers queue behind a lock request.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

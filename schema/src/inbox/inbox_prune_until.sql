@@ -56,8 +56,9 @@ $function$;
 COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with time zone, integer) IS
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
--- A message can be set aside at one offset and applied at another. Its dead letter outlives every
--- retention of the source topic, and a redrive would apply it again once the inbox has forgotten it.
+-- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
+-- and applied at another. Its dead letter outlives every retention of the source topic, and a redrive would apply it
+-- again once the inbox has pruned its ID.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -72,8 +73,9 @@ $function$;
 
 COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of inbox_prune.';
 
--- From "after" on, because whoever begins at the oldest row each time steps over all that it has deleted
--- until vacuum comes.
+-- Deletes a batch of the rows that one table or partition received before "until", and returns their number and the
+-- time that it has reached. It starts at "after", because a scan from the oldest row would step over all deleted rows
+-- until VACUUM removes them.
 CREATE FUNCTION inbox_delete_rows(
   part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
 )
@@ -99,8 +101,8 @@ $function$;
 COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
   'Part of inbox_prune.';
 
--- Empties the oldest partition that holds nothing but old messages. Only that table is locked, and those
--- who want it wait for a moment: nobody but a consumer of messages as old as it.
+-- Truncates the oldest partition that has only messages from before "until", and returns their number. It locks only
+-- that partition, so only a consumer of equally old messages has to wait for a moment.
 CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

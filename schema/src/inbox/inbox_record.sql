@@ -1,10 +1,11 @@
--- Repeats are rare, and ON CONFLICT makes each row pay for them: it searches the index once more, takes a
--- lock and writes a second WAL record. So a plain insert comes first. Little is lost when that fails: repeats
--- are older than the rest, and ids of version 7 sort by age.
+-- Tries a plain insert first, and uses ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
+-- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
+-- when the plain insert fails, because duplicates are older than the rest, and version 7 IDs sort by age.
 --
--- Both insert in the order of the ids, or two batches that overlap could wait for each other.
+-- Both statements insert in the order of the IDs, or two batches that overlap could wait for each other.
 --
--- No search_path of its own: it finds the inbox that an INSERT of its caller finds, and has no more rights.
+-- The function has no search_path of its own, so it finds the inbox that an INSERT of its caller finds. It has only the
+-- caller's privileges.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 AS $function$

@@ -1,4 +1,4 @@
--- The owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
+-- Sets the owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

@@ -1,4 +1,5 @@
--- The consumer looks up the key of every record, and would fail at one that the encoding cannot represent.
+-- Requires a database in UTF8. The consumer looks up the key of every record, and would fail at one that the encoding
+-- cannot represent.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -10,7 +11,8 @@ BEGIN
 END
 $block$;
 
--- Neither keys nor IDs. Without USAGE on the schema, a grant on the table has no effect.
+-- Lets monitors read the dead letters, but neither their keys nor their IDs. Without USAGE on the schema, a grant on
+-- the table has no effect.
 GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
 DO $block$
 BEGIN

@@ -1,4 +1,4 @@
--- The uninstall of 0.6.0 and earlier does not know these two functions, and leaves them behind.
+-- Drops two leftover functions. The uninstall of 0.6.0 and earlier does not know them, and leaves them behind.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -19,7 +19,7 @@ CREATE TABLE inbox (
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
 );
 
--- A plain index: the cheaper BRIN reads the whole table again once freed pages have been reused.
+-- This is a B-tree index, because the cheaper BRIN reads the whole table again once freed pages have been reused.
 CREATE INDEX inbox_received_at ON inbox (received_at);
 
 COMMENT ON TABLE inbox IS
@@ -89,8 +89,8 @@ CREATE TABLE inbox_parked (
   CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
 );
 
--- Finds the first record of a key at once, however many wait behind it. Partial, so that a planner
--- without statistics never takes it in place of the primary key.
+-- Finds the first record of a key at once, however many wait behind it. The index is partial, so that a planner without
+-- statistics never uses it in place of the primary key.
 CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
   WHERE key_hash IS NOT NULL;
 

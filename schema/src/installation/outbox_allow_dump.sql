@@ -1,4 +1,5 @@
--- Default privileges cannot do this, because a table is created by an administrator and only then given to its owner.
+-- Grants SELECT on a new table explicitly. Default privileges cannot do this, because a table is created by an
+-- administrator and only then given to its owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -20,7 +21,8 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- These three stand for all. outbox_copies has the payloads of every outbox, and only a dump reads that sequence.
+-- Finds the roles that can read three objects, which stand for all others: outbox, outbox_copies and outbox_separator.
+-- outbox_copies has the payloads of every outbox, and only a dump reads the sequence outbox_separator.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

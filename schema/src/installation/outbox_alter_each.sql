@@ -1,4 +1,5 @@
--- A failed attempt releases the locks of all outboxes. Those of other owners are altered by their next outbox_regenerate.
+-- Alters all outboxes in one attempt, so that a failure releases the locks of all of them. Outboxes of other owners are
+-- altered by their next outbox_regenerate.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

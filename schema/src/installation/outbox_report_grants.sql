@@ -1,4 +1,4 @@
--- It only warns, because a service may depend on such a grant.
+-- Warns about unexpected privileges, but does not revoke them, because a service may depend on such a grant.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- It goes by name alone, which is safe only for the random name of a forwarder. New migrations use privileges.sql.
+-- Finds the objects by name alone, which is safe only for the random name of a forwarder. New migrations use
+-- privileges.sql.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- The owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+-- Sets the owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

@@ -1,4 +1,4 @@
--- It commits after each step, which excludes SET clauses.
+-- This procedure commits after each step, so it can have no SET clause.
 CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -39,6 +39,8 @@ $procedure$;
 COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
   'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
 
+-- Records the end of the WAL for each partition whose period has ended, and to which no open transaction can add a row.
+-- It first deletes the entries that no longer apply.
 CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -68,7 +70,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
 
--- One attempt in one transaction. Never waits for long: all writers wait behind a waiting lock.
+-- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
+-- again. It never waits for long, because all writers queue behind a lock request.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )

@@ -1,3 +1,4 @@
+-- Returns all reasons against dropping a partition, or NULL.
 CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9,7 +10,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- All reasons against dropping a partition, or NULL.
+-- Returns all reasons why the events of a partition are not known to be delivered, or NULL.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -52,7 +53,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_undelivered(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Why a slot has not confirmed everything before lsn, or NULL.
+-- Returns why a slot has not confirmed everything before an LSN, or NULL.
 CREATE FUNCTION outbox_slot_behind_because(slot name, lsn pg_lsn) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

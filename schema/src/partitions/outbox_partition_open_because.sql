@@ -1,4 +1,5 @@
--- created_at is the start of the transaction: one that began before the end may still add a row.
+-- Returns why a partition can still get rows, or NULL. created_at is the start of the transaction, so one that began
+-- before the partition's end may still add a row.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
--- WAL position at which a partition had all rows that it will ever get. A slot that has confirmed this
--- position has confirmed them all.
+-- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has
+-- confirmed them all.
 CREATE TABLE outbox_partition_ends (
   partition regclass    NOT NULL,
   ends      timestamptz NOT NULL,

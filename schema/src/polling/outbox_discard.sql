@@ -1,4 +1,5 @@
--- Only what is parked: the relay may just be sending an event in another state.
+-- Discards only events that are parked or wait for their topic, because the relay may just be sending an event in
+-- another state.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql

@@ -1,4 +1,6 @@
--- The parameters are named as the arguments of the public functions, and errors name the one that was called.
+-- Returns an outbox's table of parked events. If there is none, it fails unless the CDC relay may hold the events
+-- instead. The parameters are named like the arguments of the public functions, and errors name the function in
+-- "called".
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql

@@ -1,5 +1,5 @@
--- Writers queue behind a lock that waits, so it gives up; but not before the server has sent an autovacuum
--- away that is in its way (deadlock_timeout, 1 s).
+-- Waits at most 2 seconds for its lock, because writers queue behind a lock request. That is long enough for the server
+-- to cancel an autovacuum that is in the way (deadlock_timeout, 1 s).
 CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '2s'
@@ -37,8 +37,8 @@ $function$;
 COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
   'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
 
--- An empty payload: PostgreSQL sends equal notifications of a transaction once. Without a SET clause, which
--- would cost each insert more; so all names are qualified.
+-- Notifies the polling relay of an insert. The payload is empty, because PostgreSQL sends equal notifications of a
+-- transaction only once. A SET clause would make each insert more expensive, so all names are qualified instead.
 CREATE FUNCTION outbox_notify_relay() RETURNS trigger
 LANGUAGE plpgsql VOLATILE
 AS $function$

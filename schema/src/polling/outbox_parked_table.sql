@@ -1,4 +1,5 @@
--- Only one of the outbox's owner: in a schema where others may create, they could have put one there.
+-- Accepts only a table that belongs to the outbox's owner. In a schema where others may create tables, they could have
+-- put one there.
 CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,3 +1,5 @@
+-- Returns the creation time of a polled outbox's first unpublished row, and that of the first one that is not parked.
+-- Each is infinity if there is no such row.
 CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

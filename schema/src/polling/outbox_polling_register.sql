@@ -25,7 +25,8 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- It stops after a page whose rows are all still waiting, and the next call continues behind that page.
+-- Deletes the flags whose rows are published or gone, page by page. It stops after a page whose rows are all still
+-- waiting, and the next call continues behind that page.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,4 +1,4 @@
--- Kafka Connect stops a task asynchronously.
+-- Waits until no process reads the slot, and fails at the recovery deadline. Kafka Connect stops a task asynchronously.
 CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

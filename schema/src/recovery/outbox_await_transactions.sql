@@ -1,4 +1,5 @@
--- Includes transactions that have not written yet. The second round catches those that the first saw being prepared.
+-- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
+-- fails at the recovery deadline. The second round catches the transactions that were being prepared during the first.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

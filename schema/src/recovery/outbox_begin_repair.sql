@@ -1,3 +1,4 @@
+-- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

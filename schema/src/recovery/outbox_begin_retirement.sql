@@ -1,3 +1,5 @@
+-- Makes the writers of a slot's outboxes keep their events in the tables, by recording each outbox's last position and
+-- regenerating its write functions. It refuses if the slot has to be repaired first.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

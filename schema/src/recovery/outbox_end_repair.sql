@@ -1,4 +1,4 @@
--- The slot is now either decodable or gone.
+-- Records the result of a repair, after which the slot is either decodable or gone.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

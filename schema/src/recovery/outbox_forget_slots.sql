@@ -1,4 +1,5 @@
--- Called when the undelivered events of the slots are in the tables, in the transaction that drops the slots.
+-- Records the retirement of slots: it marks the retained rows that they have delivered, and deletes their state. Call
+-- it when their undelivered events are in the tables, in the transaction that drops the slots.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Records a possible gap because recovery has skipped the undecodable changes of a slot. It also discards the relay's
+-- confirmed LSN, and the state of outbox_mark_published for the slot's outboxes.
 CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Returns the time at which a wait that begins now gives up. The setting outbox.recovery_timeout gives the duration, by
+-- default 60 seconds.
 CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- The slots of an outbox, or those that the settings name, after checking that they are safe to work on.
+-- Returns the slots of an outbox, or those that the settings name, each with its publication and relay. It fails unless
+-- they are safe to work on.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -48,7 +48,8 @@ $function$;
 COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
--- A resent row takes a new position. Unless that is above the baseline, it would be resent again.
+-- Fails if an unpublished row has a position above the outbox's sequence, and lowers a baseline that is above the
+-- sequence. A resent row takes a new position. Unless that is above the baseline, the row would be resent again.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -72,7 +73,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
--- There is no default for keep_rows, so that nobody deletes a retained history by accident.
+-- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. There
+-- is no default for keep_rows, so that nobody deletes a retained history by accident.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql

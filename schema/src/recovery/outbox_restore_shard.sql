@@ -116,6 +116,8 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
 
+-- Returns the position after which the next restored rows are numbered. Restored rows have negative positions, so this
+-- is the highest negative position of an unpublished row, or -2^62 if there is none.
 CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -130,7 +132,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- A transaction that was open at the first pass can add a copy before the bookmark, so their end causes a second pass.
+-- Returns the basis of the bookmark for restoring safety copies. A transaction that was open at the first pass can add
+-- a copy before the bookmark. The basis therefore changes when all those transactions have ended, which causes a second
+-- pass.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Not a column of the registry: that would break the cached plans of open sessions, and wait for pg_dump.
+-- These times are not columns of the registry: adding one there would break the cached plans of open sessions, and wait
+-- for pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,

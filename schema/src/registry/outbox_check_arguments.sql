@@ -1,4 +1,5 @@
--- The parameters are named as the arguments of the public functions, and errors name the one that was called.
+-- Fails unless the batch is at least 1 and the table is an outbox. The parameters are named like the arguments of the
+-- public functions, and errors name the function in "called".
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

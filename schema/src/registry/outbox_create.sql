@@ -43,6 +43,7 @@ $function$;
 COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
   'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
 
+-- Fails unless the table name, the slot name, the publication name and the number of shards are valid for an outbox.
 CREATE FUNCTION outbox_check_names(table_name text, slot_name text, publication_name text, shards integer) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -88,7 +89,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 
--- Makes an empty copy of a table, unless there is an outbox of that name.
+-- Creates an empty copy of a table, and returns it. If a table of that name exists, it checks that this is an outbox
+-- with a trusted owner, and returns that instead.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

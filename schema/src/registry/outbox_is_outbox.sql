@@ -1,4 +1,5 @@
--- Whether it is an outbox that rows can be written to: not a view, nor a partition.
+-- Returns whether a relation is an outbox that rows can be written to: a table with the outbox's columns, and not a
+-- view or a partition.
 CREATE FUNCTION outbox_is_outbox(outbox regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,5 +1,5 @@
--- Which rows a shard publishes, as PostgreSQL prints it; NULL for all of them. The sign is masked because mod
--- would keep it. admin/2_publication.sql says the same, and has to.
+-- Returns the filter as PostgreSQL prints it, or NULL if a single shard publishes all rows. The hash's sign is masked,
+-- because mod would keep it. admin/2_publication.sql must use the same expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

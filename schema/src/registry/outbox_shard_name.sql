@@ -1,5 +1,5 @@
--- Slots and publications of an outbox that several relays share carry the number of shards, so that the next
--- set can be made beside the one that is read.
+-- Appends the number of shards and the shard's index to a name, unless there is only one shard. With the number in
+-- their names, the next set of slots and publications can be created beside the one that is being read.
 CREATE FUNCTION outbox_shard_name(name text, shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT
 SET search_path = pg_catalog, pg_temp

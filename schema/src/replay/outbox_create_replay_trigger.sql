@@ -1,4 +1,5 @@
--- An AFTER trigger with a condition: marking a row as published neither locks it again nor calls a function.
+-- Creates the trigger that replays a row whose published_at is set to NULL, unless the trigger exists. It is an AFTER
+-- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function.
 CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

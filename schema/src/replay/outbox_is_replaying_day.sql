@@ -1,3 +1,4 @@
+-- Returns whether a row that was created in this period still waits in the replay queue.
 CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

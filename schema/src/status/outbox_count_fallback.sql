@@ -1,4 +1,5 @@
--- A flag can outlive its row, so it looks up the rows of the first flags.
+-- Returns the number of an outbox's fallback rows, and the creation time of the oldest. A flag can outlive its row, so
+-- it looks up the rows of the first flags.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,4 +1,5 @@
--- A sample of evenly spaced pages needs no statistics, which trail a growing backlog and know nothing of a single outbox.
+-- Counts the rows in a sample of evenly spaced pages. That needs no statistics, which trail a growing backlog and know
+-- nothing of a single outbox.
 CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,4 +1,5 @@
--- Unpublished rows up to the baseline were written before the slot could see them.
+-- Counts the unpublished rows up to the baseline that are neither flagged nor held. They were written before the slot
+-- could see them.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql

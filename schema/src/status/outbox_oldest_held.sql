@@ -1,3 +1,4 @@
+-- Returns the oldest of an outbox's events in outbox_held that have this state, or no row.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE

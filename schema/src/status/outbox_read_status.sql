@@ -1,3 +1,4 @@
+-- Computes the rows of the view outbox_status, one for each registered outbox.
 CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -107,6 +108,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_status() IS 'Private: part of outbox_status.';
 
+-- Returns the time that has passed since a timestamp, or 0 if that is in the future.
 CREATE FUNCTION outbox_age(since timestamptz) RETURNS interval
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

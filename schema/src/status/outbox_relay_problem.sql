@@ -1,3 +1,4 @@
+-- Returns only the message of outbox_find_problem, which the relays log as a warning.
 CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

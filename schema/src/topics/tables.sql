@@ -5,7 +5,7 @@ CREATE TABLE outbox_relay_topics (
   declared_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp()
 );
 
--- A long list would not fit into a key.
+-- The whole row is the replica identity, because a long list of topics would not fit into a key.
 ALTER TABLE outbox_relay_topics REPLICA IDENTITY FULL;
 
 COMMENT ON TABLE outbox_relay_topics IS 'Private: the explicit.topics that each relay has declared.';

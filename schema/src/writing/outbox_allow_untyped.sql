@@ -1,6 +1,7 @@
--- Six untyped arguments fit the row form and the array form equally well. Only a form that takes text throughout wins
--- against both, and it also wins if just one of the first three is typed. A driver would then infer text for the last
--- three, and could no longer pass an object or a UUID. So this form exists only on request.
+-- Adds a form of each write function that takes six text arguments. Six untyped arguments fit the row form and the
+-- array form equally well. Only a form that takes text throughout wins against both, and it also wins if just one of
+-- the first three is typed. A driver would then infer text for the last three, and could no longer pass an object or a
+-- UUID. So this form exists only on request.
 CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- PostgreSQL prepares a constraint again for each statement, but keeps the plans of a function.
+-- Checks the event rules in a function, which is faster than separate constraints. PostgreSQL prepares a constraint
+-- again for each statement, but keeps the plans of a function.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean

@@ -1,4 +1,4 @@
--- It reads only the template for placeholders, so a part can contain any text of the user's.
+-- Searches only the template for placeholders, so a part can contain any text of the user's.
 CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

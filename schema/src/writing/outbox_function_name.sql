@@ -1,4 +1,5 @@
--- The qualified name of the function that writes to an outbox in the given mode.
+-- Returns the qualified name of the function that writes to an outbox in the given mode. A partitioned outbox has no
+-- _write, so it gets _append instead.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Generates all write functions of an outbox, including their wrappers and overloads. It also relaxes the table's
+-- constraints for binary payloads, and creates its replay trigger.
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -62,8 +64,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
--- It edits the existing conditions, so a size limit that was changed stays. Every row meets the new conditions, so
--- NOT VALID only saves the scan.
+-- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and
+-- tombstones. It edits the existing conditions, so a size limit that was changed stays. Every row meets the new
+-- conditions, so NOT VALID only saves the scan.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

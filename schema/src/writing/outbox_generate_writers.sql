@@ -1,3 +1,4 @@
+-- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay.
 -- A write mode is a preference: if the relay would not see that form of event, the function writes one that it sees.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql

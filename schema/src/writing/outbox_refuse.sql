@@ -1,5 +1,5 @@
--- What PostgreSQL says when it refuses a row, with the same fields, but nothing of the event. Strict: when
--- no column is null and no rule broken, they are not called, and give the NULL that coalesce passes over.
+-- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the
+-- event's content. It is STRICT: if no column is null, it is not called, and gives a NULL that coalesce passes over.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -13,6 +13,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
 
+-- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the
+-- event's content. It is STRICT: if no rule is broken, it is not called, and gives a NULL that coalesce passes over.
 CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp

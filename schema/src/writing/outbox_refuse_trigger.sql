@@ -1,3 +1,5 @@
+-- Raises the error for a write that has affected fewer rows than it was given events, as happens if a trigger or a rule
+-- skips rows.
 CREATE FUNCTION outbox_refuse_trigger(outbox text, given bigint, seen bigint) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

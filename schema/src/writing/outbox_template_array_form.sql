@@ -1,4 +1,5 @@
--- The statements see six arrays of one length, no NULL among the IDs, and no header that names a topic.
+-- Returns the body of a write function's array form, which checks the arguments and then runs the given statements.
+-- These see six arrays of one length, no NULL among the IDs, and no header that names a topic.
 --
 -- Released tools find an outbox by the text "coalesce(given.id, SCHEMA.outbox_uuidv7()".
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text

@@ -1,4 +1,5 @@
--- The statement that refuses every message, if there is a rule that a message can't be held to; otherwise NULL.
+-- Returns a statement that refuses every logical decoding message, if the outbox has a constraint that cannot be
+-- checked for a message. Otherwise it returns NULL.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- WAL_MESSAGE: no row, only a message in the WAL. The rules are those of the table, read from the catalog when the
--- function is generated, and applied in PostgreSQL's order: columns that must not be null, then constraints by name.
+-- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The rules are
+-- those of the table, read from the catalog when the function is generated, and applied in PostgreSQL's order: columns
+-- that must not be null, then constraints by name.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- RETAINED: the rows stay until housekeeping removes them.
+-- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Nearly every call writes one event, so this form builds no arrays. The array form has the reasons for refusing a call.
+-- Returns the body of a write function's row form, around the given statements. Nearly every call writes one event, so
+-- this form builds no arrays. It passes a call that may have to be refused to the array form, which reports the reason.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- Writes fallback rows unless every slot works. A session caches a successful check: see
+-- Returns the statements that write fallback rows unless every slot works. A session caches a successful check: see
 -- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
 -- statistics from a file, so functions generated there cache nothing.
 --

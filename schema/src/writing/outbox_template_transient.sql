@@ -1,4 +1,5 @@
--- TRANSIENT: inserts and deletes in one call. The relay reads the insert from the WAL, so the table stays empty.
+-- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
+-- the WAL, so the table stays empty.
 --
 -- The function turns sequential scans off, because the planner prefers one on an empty table. See
 -- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.

@@ -1,5 +1,6 @@
--- One implementation for all versions, although 18 has uuidv7(): a dump can be restored anywhere.
--- Milliseconds, then 12 bits of the fraction of one, then random bits (RFC 9562, method 3).
+-- Generates the UUID in the same way on all server versions, although PostgreSQL 18 has uuidv7(), so that a dump can be
+-- restored anywhere. It has the milliseconds, then 12 bits for the fraction of a millisecond, then random bits (RFC
+-- 9562, method 3).
 CREATE FUNCTION outbox_uuidv7() RETURNS uuid
 LANGUAGE sql VOLATILE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp

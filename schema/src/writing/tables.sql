@@ -12,9 +12,9 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- What the relay could never deliver is refused here: further on, one bad row stops all the others.
-  -- COLLATE "C" keeps the meaning of a-z and of a blank apart from the database's locale. PostgreSQL
-  -- parses the conditions anew for each INSERT, so long ones cost more than long values.
+  -- The constraints refuse what the relay could never deliver, because there one bad row would stop all the others.
+  -- COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL parses the
+  -- conditions again for each INSERT, so long conditions cost more than long values.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
   -- Kafka allows 249 characters, '.events' takes 7.
@@ -22,26 +22,26 @@ CREATE TABLE outbox (
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
-  -- The relay sets these itself, and stops at a row that does, too.
+  -- The relay sets these headers itself, and stops at a row that also has one of them.
   CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
     silent => true)),
-  -- Both together stay below the 1 MiB that Kafka's producer and broker accept by default. The text
-  -- is measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072.
-  -- A binary payload is stored as Base64, which is a third longer.
+  -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. The text is
+  -- measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072. A binary payload is stored as
+  -- Base64, which is a third longer.
   CONSTRAINT outbox_payload_size CHECK (
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
   CONSTRAINT outbox_key_and_headers_size CHECK (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- Transient rows are born with published_at set, so they never touch this index.
+-- Transient rows are inserted with published_at set, so they never touch this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
--- A transient table consists of dead rows. The default of 20 % counts from a table that is empty, and
--- the cost delay lets it grow faster than it is cleaned. How often the launcher looks at all is
--- autovacuum_naptime, a setting of the server.
+-- Makes autovacuum run early and at full speed, because a transient table consists of dead rows. The default threshold
+-- of 20 % counts from a table that is empty, and the cost delay lets the table grow faster than it is cleaned. The
+-- server setting autovacuum_naptime decides how often the launcher checks at all.
 ALTER TABLE outbox SET (
   autovacuum_vacuum_scale_factor = 0,
   autovacuum_vacuum_threshold = 1000,
@@ -51,9 +51,9 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- Finds what outbox_cleanup deletes. Transient rows are born with published_at = created_at, the now() of
--- one transaction; rows that are published later differ. So a transient insert never touches this index.
--- See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+-- Finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at, the now() of
+-- one transaction, whereas the two differ in rows that are published later. So a transient insert never touches this
+-- index. See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
