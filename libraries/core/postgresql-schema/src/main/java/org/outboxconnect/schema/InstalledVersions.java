@@ -15,7 +15,10 @@ import org.outboxconnect.schema.internal.SchemaPart;
 /** Finds the installations in the catalog, which every role may read. */
 final class InstalledVersions {
 
-  /** It reads the function's text, because calling it would need privileges. */
+  /**
+   * Finds the version that each installation states. It reads the function's source, because
+   * calling the function would need privileges.
+   */
   private static final String STATED =
       """
       SELECT nspname, stated[1]::integer
@@ -24,7 +27,10 @@ final class InstalledVersions {
       WHERE proname = ?::name AND pronargs = 0 AND stated IS NOT NULL
       """;
 
-  /** A hand-written inbox can have the same three columns, but not this constraint. */
+  /**
+   * Finds an inbox of the first version by its constraint. A hand-written inbox can have the same
+   * three columns, but not this constraint.
+   */
   private static final String FIRST_INBOX =
       """
       SELECT nspname FROM pg_catalog.pg_constraint
@@ -34,7 +40,10 @@ final class InstalledVersions {
 
   private InstalledVersions() {}
 
-  /** By schema, those on the search path first. A version of a later release counts as our last. */
+  /**
+   * Returns the installed version of each schema, those on the search path first. A version of a
+   * later release counts as our latest.
+   */
   static Map<String, Integer> read(Connection connection, SchemaPart part) throws SQLException {
     List<String> names =
         Stream.concat(part.markers().stream(), part.mainTables().stream()).toList();
@@ -55,7 +64,8 @@ final class InstalledVersions {
           boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
             int marked = marked(part, ours);
-            // Beside an earlier version, the function is a leftover of another installation.
+            // If the markers show an earlier version, the function that states one is a leftover of
+            // another installation.
             int version =
                 marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
             versions.put(schema, Math.min(version, part.latest()));

@@ -11,8 +11,9 @@ import org.outboxconnect.schema.internal.SchemaPart;
 final class Leftovers {
 
   /**
-   * A user's function can have the signature of one of ours, so it takes two private ones to prove
-   * leftovers. Without CASCADE, it fails instead of dropping anything of the user's.
+   * The block that drops the leftovers. A user's function can have the signature of one of ours, so
+   * two private ones must exist to prove leftovers. It does not use CASCADE, so it fails instead of
+   * dropping anything of the user's.
    */
   private static final String REMOVAL =
       """
@@ -39,7 +40,10 @@ final class Leftovers {
 
   private Leftovers() {}
 
-  /** Drops them from the current schema, and does nothing if there are none. */
+  /**
+   * Returns SQL that drops the leftovers from the current schema, and does nothing if there are
+   * none.
+   */
   static String removal(SchemaPart part) {
     String proof =
         part == SchemaPart.INBOX

@@ -19,7 +19,10 @@ import org.outboxconnect.schema.internal.CreatedSchema;
 import org.outboxconnect.schema.internal.Namesakes;
 import org.outboxconnect.schema.internal.SchemaPart;
 
-/** Runs the transactions of one call of {@link SchemaMigrator#migrate}, and retries locked ones. */
+/**
+ * Runs the transactions of one call of {@link SchemaMigrator#migrate}, and retries those that do
+ * not get a lock.
+ */
 final class MigrationRun {
 
   private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -38,10 +41,10 @@ final class MigrationRun {
   private final IntFunction<String> followUp;
   private final Consumer<String> warnings;
 
-  /** Several migrations can raise the same warning. */
+  /** The warnings reported so far. Several migrations can raise the same warning. */
   private final Set<String> reported = new HashSet<>();
 
-  /** The connection must have auto-commit off. */
+  /** Prepares a run on a connection, which must have auto-commit off. */
   MigrationRun(
       Connection connection,
       SchemaScripts part,
@@ -79,7 +82,10 @@ final class MigrationRun {
     }
   }
 
-  /** Reads the version each time, because another instance may have applied the next migration. */
+  /**
+   * Applies and commits the next missing transaction, if any. It reads the version each time,
+   * because another instance may have applied the next migration.
+   */
   private Result attempt(int reached, boolean isRetry) throws SQLException {
     execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
     execute(
@@ -87,7 +93,7 @@ final class MigrationRun {
     int installed = Math.max(reached, enterSchema());
     List<MigrationTransaction> missing = MigrationTransaction.after(installed, part);
     if (isRetry && !missing.isEmpty()) {
-      // Under the advisory lock, so that writers get this pause however many instances retry.
+      // Sleep under the advisory lock, so that writers get this pause however many instances retry.
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
     Set<String> raised = Set.of();
@@ -133,7 +139,10 @@ final class MigrationRun {
     }
   }
 
-  /** Returns the warnings with which a migration says that it has left something undone. */
+  /**
+   * Runs a transaction's statements, and returns the warnings with which a migration reports that
+   * it has left something undone.
+   */
   private Set<String> apply(MigrationTransaction transaction) throws SQLException {
     Set<String> raised = new LinkedHashSet<>();
     try {
@@ -150,7 +159,10 @@ final class MigrationRun {
     return raised;
   }
 
-  /** The released migrations give these hints without the function's schema. */
+  /**
+   * Adds a hint to a known warning. The released migrations give these hints without the function's
+   * schema.
+   */
   private String withHint(String warning) throws SQLException {
     String home = quote(searchPath().get(0));
     if (warning.contains("were not regenerated")) {

@@ -15,9 +15,10 @@ import org.outboxconnect.schema.internal.SchemaPart;
 record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /**
-   * The first lock lets writers pass. Taking it on all tables in advance waits out VACUUM, and
-   * makes autovacuum yield, before the migration blocks the writers of any table. Writers queue
-   * behind the migration's own lock requests, so those get a short timeout.
+   * Limits how long a migration can block writers. It first locks all tables in a mode that lets
+   * writers pass. That waits out VACUUM, and makes autovacuum yield, before the migration blocks
+   * the writers of any table. Writers queue behind the migration's own lock requests, so those get
+   * a short timeout.
    */
   private static final String LIMIT_LOCK_WAITS =
       """
@@ -40,7 +41,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
       "tables := ARRAY(SELECT outbox_table::oid FROM outbox_registry WHERE outbox_is_outbox(outbox_table));";
   private static final String INBOX = "tables := ARRAY[pg_catalog.to_regclass('inbox')::oid];";
 
-  /** The migrations before it alter no outbox table. */
+  /** The version of the first migration that alters outbox tables. */
   private static final int FIRST_TO_ALTER_OUTBOXES = 10;
 
   /** The transactions that a schema of this version lacks, in order. */
@@ -53,7 +54,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
             .toList();
   }
 
-  /** Its SQL, and then the follow-up of each version that it reaches. */
+  /** Returns the transaction's SQL, and then the follow-up of each version that it reaches. */
   List<String> statements(IntFunction<String> followUp) {
     Stream<String> ours =
         from == 0
@@ -64,7 +65,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
         .toList();
   }
 
-  /** The start of the message for its failure. */
+  /** The start of the error message if this transaction fails. */
   String failure() {
     return from == 0
         ? "Installing the %s failed, and nothing was changed".formatted(SchemaPart.of(part))

@@ -19,7 +19,9 @@ public enum SchemaScripts {
   /** Table {@code outbox} and its functions; needs the privileges of their owner. */
   OUTBOX("migrations/outbox", SchemaHistory.OUTBOX.fileNames()),
 
-  /** Table {@code inbox}, its housekeeping and the tables of the consumer, for its database. */
+  /**
+   * Table {@code inbox}, its housekeeping and the consumer's tables, for the consumer's database.
+   */
   INBOX("migrations/inbox", SchemaHistory.INBOX.fileNames()),
 
   /**
@@ -75,7 +77,7 @@ public enum SchemaScripts {
               .formatted(folder));
     }
     try (Statement statement = connection.createStatement()) {
-      statement.setEscapeProcessing(false); // braces in the scripts are JSON and no JDBC escapes
+      statement.setEscapeProcessing(false); // braces in the scripts are JSON, not JDBC escapes
       for (String sql : statements()) {
         statement.execute(sql);
       }

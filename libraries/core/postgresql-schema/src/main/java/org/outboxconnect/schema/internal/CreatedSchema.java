@@ -1,6 +1,6 @@
 package org.outboxconnect.schema.internal;
 
-/** Marks a schema that an installation has created, so that only such a one is ever dropped. */
+/** Marks a schema that an installation has created, so that no other schema is ever dropped. */
 public final class CreatedSchema {
 
   /** The schema's comment. */
@@ -8,7 +8,7 @@ public final class CreatedSchema {
 
   private CreatedSchema() {}
 
-  /** The statement for a schema, whose name is given with its quotes. */
+  /** Returns the statement that marks a schema. The name must already be quoted. */
   public static String mark(String schema) {
     return "COMMENT ON SCHEMA %s IS '%s';".formatted(schema, COMMENT);
   }

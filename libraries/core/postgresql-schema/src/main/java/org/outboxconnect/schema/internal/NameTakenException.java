@@ -29,7 +29,7 @@ public final class NameTakenException extends SQLException {
     return problem;
   }
 
-  /** What to do. */
+  /** The hint, which says what to do. */
   public String hint() {
     return hint;
   }

@@ -19,11 +19,16 @@ import org.outboxconnect.contract.internal.Queries;
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
-  /** The generator of these functions refuses any overload, which could divert events. */
+  /**
+   * The names of the write functions. Their generator refuses any overload, which could divert
+   * events.
+   */
   private static final List<String> WRITERS =
       List.of("outbox_write", "outbox_append", "outbox_emit");
 
-  /** Later migrations only warn if they cannot generate them. */
+  /**
+   * The last migration that fails if it cannot generate the write functions. Later ones only warn.
+   */
   private static final int LAST_TO_NEED_WRITERS = 18;
 
   private static final String FOREIGN_WRITERS =
@@ -37,7 +42,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
       Pattern.compile(
           "(?ms)(\\$(?:function|procedure)\\$).*?\\1|--[^\n]*|\\bIS\\s+'.*?';$|phrases CONSTANT.*?]];");
 
-  /** Reads them from the catalog. */
+  /** Reads a schema's objects with our names from the catalog. */
   public static Namesakes read(Connection connection, SchemaPart part, String schema, int installed)
       throws SQLException {
     List<String> names = part.history().created().stream().map(SchemaObject::name).toList();
@@ -57,12 +62,12 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
     return new Namesakes(part, schema, installed, objects);
   }
 
-  /** Those that the installed migrations have created. */
+  /** The objects that the installed migrations have created. */
   public List<SchemaObject> ours() {
     return objects.stream().filter(this::isOurs).toList();
   }
 
-  /** All others. */
+  /** The objects that the installed migrations have not created. */
   public List<SchemaObject> foreign() {
     return objects.stream().filter(object -> !isOurs(object)).toList();
   }
@@ -93,8 +98,9 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * The outbox migrations that have a marker change the owner and privileges of every relation and
-   * routine with a name that they introduce. A new installation does not run them.
+   * Returns the names whose objects an upgrade would take over. The outbox migrations that have a
+   * marker change the owner and privileges of every relation and routine with a name that they
+   * introduce. A new installation does not run them.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -109,7 +115,10 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         .toList();
   }
 
-  /** Those migrations also omit the arguments of some routines, and fail beside an overload. */
+  /**
+   * Returns the routines that the missing migrations with a marker name without their arguments.
+   * Those migrations fail if such a routine has an overload.
+   */
   private Set<String> namesWithoutArguments() {
     if (installed == 0 || part == SchemaPart.INBOX) {
       return Set.of();

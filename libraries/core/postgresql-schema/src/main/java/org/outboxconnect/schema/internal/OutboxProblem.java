@@ -7,9 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The problem in a row of {@code outbox_status}.
- *
- * @param code what programs decide by; a newer schema can have codes that this version lacks
+ * @param code the identifier for programs; a newer schema can have codes that this version lacks
  * @param text the cause and the manual repair, for people
  */
 public record OutboxProblem(String code, String text) {
@@ -70,7 +68,7 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * What to do with outboxctl at hand: an imperative without a full stop, with commands in
+   * What to do if outboxctl is available: an imperative without a full stop, with commands in
    * backticks.
    */
   public String remedy() {

@@ -33,7 +33,7 @@ public record RelayInstance(String application, int buckets) {
     return HOLDERS.formatted(oid);
   }
 
-  /** Reads that column of the current row. NULL stands for none. */
+  /** Reads the relays from a {@link #column} of the current row. NULL stands for none. */
   public static List<RelayInstance> read(ResultSet row, String column) throws SQLException {
     Array pairs = row.getArray(column);
     return Stream.of(pairs == null ? new Object[0] : (Object[]) pairs.getArray())
@@ -47,7 +47,7 @@ public record RelayInstance(String application, int buckets) {
     return application.startsWith(CONNECTOR + " ");
   }
 
-  /** As the administrative interface reports it. */
+  /** Converts this relay to the form in which the administrative interface reports it. */
   public OutboxAdmin.Instance instance() {
     String name = isEmbedded() ? application.substring(CONNECTOR.length() + 1) : application;
     return new OutboxAdmin.Instance(name.equals(CONNECTOR) ? "a Connect task" : name, buckets);

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The problems of outbox migrations V7 to V11, whose {@code outbox_status} has no column {@code
- * problem_code}. These migrations are released, so the list is complete.
+ * Derives a code from the text of a problem, for outbox migrations V7 to V11, whose {@code
+ * outbox_status} has no column {@code problem_code}. These migrations are released, so the list is
+ * complete.
  */
 final class ReleasedSentences {
 

@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import org.outboxconnect.schema.SchemaScripts;
 
-/** The resources of this jar. */
+/** Reads the resources of this jar. */
 public final class SchemaFiles {
 
   private SchemaFiles() {}

@@ -10,13 +10,13 @@ import java.util.stream.Stream;
  */
 public record SchemaHistory(List<Migration> migrations) {
 
-  /** That of the outbox. */
+  /** The history of the outbox. */
   public static final SchemaHistory OUTBOX = parse(SchemaFiles.read("outbox-history.txt"));
 
-  /** That of the inbox. */
+  /** The history of the inbox. */
   public static final SchemaHistory INBOX = parse(SchemaFiles.read("inbox-history.txt"));
 
-  /** One file. */
+  /** One migration file, with the objects that it creates. */
   public record Migration(String fileName, List<SchemaObject> created) {}
 
   private static SchemaHistory parse(String text) {
@@ -43,7 +43,7 @@ public record SchemaHistory(List<Migration> migrations) {
         .anyMatch(object::matches);
   }
 
-  /** In the order of their versions. */
+  /** The names of the migration files, in the order of their versions. */
   public List<String> fileNames() {
     return migrations.stream().map(Migration::fileName).toList();
   }

@@ -20,7 +20,8 @@ import org.outboxconnect.contract.internal.Queries;
 public record SchemaObject(Kind kind, String name, String arguments, List<String> shape) {
 
   /**
-   * For a row of pg_proc: its {@link #arguments}, with any search path and quote_all_identifiers.
+   * An SQL expression for the {@link #arguments} of a row of pg_proc. Its result does not depend on
+   * the search path or on quote_all_identifiers.
    */
   public static final String ARGUMENTS =
       "pg_catalog.replace(pg_catalog.replace(pg_catalog.oidvectortypes(proargtypes), pg_catalog.concat(pronamespace::pg_catalog.regnamespace, '.'), ''), '\"', '')";
@@ -46,7 +47,10 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
       """
           .formatted(ARGUMENTS);
 
-  /** {@code RELATION} stands for the other kinds of pg_class, such as a materialized view. */
+  /**
+   * The kind of an object. {@code RELATION} stands for the other kinds of pg_class, such as a
+   * materialized view.
+   */
   public enum Kind {
     TABLE,
     VIEW,
@@ -58,7 +62,10 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
     PROCEDURE
   }
 
-  /** The objects with these names by schema, those on the search path first. Any role may ask. */
+  /**
+   * Returns the objects with these names, grouped by schema, those on the search path first. It
+   * needs no privileges.
+   */
   public static Map<String, List<SchemaObject>> named(
       Connection connection, Collection<String> names) throws SQLException {
     String array = names.stream().distinct().collect(Collectors.joining(",", "{", "}"));
@@ -102,7 +109,7 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
     return signature().equals(other.signature()) && (kind != Kind.TYPE || other.isTableOrView());
   }
 
-  /** Its name as DROP needs it. */
+  /** The object's name as DROP needs it, with the argument types of a routine. */
   public String signature() {
     return isRoutine() ? name + "(" + arguments + ")" : name;
   }

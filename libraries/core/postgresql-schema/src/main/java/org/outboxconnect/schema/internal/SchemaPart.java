@@ -10,7 +10,7 @@ public enum SchemaPart {
   OUTBOX,
   INBOX;
 
-  /** Refuses the {@code admin} files. */
+  /** Returns the part that these scripts install. Refuses the {@code admin} files. */
   public static SchemaPart of(SchemaScripts scripts) {
     return switch (scripts) {
       case OUTBOX -> OUTBOX;
@@ -21,7 +21,7 @@ public enum SchemaPart {
     };
   }
 
-  /** What its migrations create. */
+  /** This part's migrations, and what they create. */
   public SchemaHistory history() {
     return this == OUTBOX ? SchemaHistory.OUTBOX : SchemaHistory.INBOX;
   }
@@ -42,7 +42,7 @@ public enum SchemaPart {
     return Pattern.compile(entry).matcher(installation()).results().count();
   }
 
-  /** While one of these tables exists, an installation may have data. */
+  /** The tables that show that an installation may have data, as long as one of them exists. */
   public List<String> mainTables() {
     return this == OUTBOX
         ? List.of("outbox", "outbox_marks", "outbox_registry")

@@ -17,7 +17,7 @@ public final class WidePublications {
   private static final String OF_ALL_TABLES =
       "SELECT pubname FROM pg_catalog.pg_publication WHERE puballtables ORDER BY 1";
 
-  /** From PostgreSQL 15 on. */
+  /** Finds the publications of a whole schema, which exist from PostgreSQL 15 on. */
   private static final String OF_SCHEMA =
       """
       SELECT pubname FROM pg_catalog.pg_publication
@@ -28,7 +28,10 @@ public final class WidePublications {
 
   private WidePublications() {}
 
-  /** Their names. The schema need not exist yet. */
+  /**
+   * Returns the names of the publications that would include a new table of the schema. The schema
+   * need not exist yet.
+   */
   public static List<String> of(Connection connection, String schema) throws SQLException {
     List<String> names =
         new ArrayList<>(Queries.query(connection, OF_ALL_TABLES, row -> row.getString(1)));
@@ -56,16 +59,19 @@ public final class WidePublications {
   }
 
   /**
-   * The same for other new tables.
+   * The warning that these publications will include the new tables of {@code subject}.
    *
-   * @param command what creates them on a subscriber
+   * @param command the command that creates the tables on a subscriber
    */
   public static String warning(List<String> publications, String subject, String command) {
     return "Publication %s will include the new tables of %s. A PostgreSQL subscriber that lacks them stops replicating your own tables too, and a Debezium connector without an include list sends them to Kafka. [Hint: for each subscriber, first run `%s`; for Debezium, `outboxctl doctor --connect URL` prints the pattern for table.exclude.list; see docs/guides/database-review.md#replicas]"
         .formatted(publications, subject, command);
   }
 
-  /** It leaves the tables empty, so that a later refresh of the subscription can copy them. */
+  /**
+   * The psql command that creates the new tables on a subscriber. It leaves them empty, so that a
+   * later refresh of the subscription can copy them.
+   */
   public static String commandForSubscriber(SchemaPart part, String schema, int installed) {
     String name = '"' + schema.replace("\"", "\"\"") + '"';
     List<String> words = new ArrayList<>(List.of("psql SUBSCRIBER_URL -v ON_ERROR_STOP=1 -1"));

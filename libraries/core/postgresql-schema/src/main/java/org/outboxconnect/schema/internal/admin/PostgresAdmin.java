@@ -22,14 +22,17 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** The installation on the search path, or else the only one of the database. */
+/** Administers the installation on the search path, or else the only one in the database. */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
   /** The hint for a registry without rows. */
   public static final String EMPTY =
       "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
-  /** It reads the list of names from the function's text, because few roles may call it. */
+  /**
+   * Finds tables and views that the owner of our functions cannot use. It reads the list of names
+   * from the source of {@code outbox_object_names}, because few roles may call that function.
+   */
   private static final String HAS_SPLIT_OWNERS =
       """
       SELECT true FROM pg_class AS class, pg_proc AS list
@@ -38,7 +41,10 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
         AND relname = ANY (?::name[])
       """;
 
-  /** The migrations write the schema's name into the functions, as in this declaration. */
+  /**
+   * Builds the statement that gives a renamed schema its former name again. The migrations write
+   * the schema's name into the functions, so a declaration in one of them shows that name.
+   */
   private static final String RENAME_BACK =
       """
       SELECT format('ALTER SCHEMA %s RENAME TO %s', pronamespace::regnamespace, former[1])
@@ -70,10 +76,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Works on one outbox in an application's database, whether that is PostgreSQL or another.
-   * Reading the status leaves the pool's connections unchanged.
-   *
-   * @param table as in SQL
+   * @param table the outbox's name, as it is written in SQL
    */
   public static <T> T withOutbox(
       DataSource pool, String table, Duration timeout, Function<OutboxAdmin, T> work)
@@ -86,7 +89,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     return work.apply(new SqlAdmin(new SqlDatabase(pool, timeout)).outbox(table));
   }
 
-  /** Whether it has a registry, and lacks a later outbox migration. */
+  /** Whether the installation has a registry, and lacks a later outbox migration. */
   public boolean isOutdated() {
     return database.call(() -> database.locate("outbox_registry")).isPresent()
         && new PostgresOutboxAdmin(database, "outbox").installation().isPresent();
@@ -121,13 +124,13 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     }
   }
 
-  /** Puts the installation on the search path. */
+  /** Lists the registered outboxes, and puts the installation on the search path. */
   @Override
   public List<String> outboxes() {
     if (database.call(() -> database.locate("outbox_registry")).isEmpty()) {
       if (database
           .call(() -> database.locate("outbox_marks"))
-          .isPresent()) { // every version has it
+          .isPresent()) { // every version has outbox_marks
         throw PostgresClient.refused("The outbox has an older version", "run `outboxctl install`");
       }
       return List.of();
@@ -159,7 +162,9 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     return new PostgresInboxAdmin(database);
   }
 
-  /** The status of each outbox has its own findings. */
+  /**
+   * Reports only whether the server is a standby. The status of each outbox has its own findings.
+   */
   @Override
   public List<Finding> check() {
     return database.call(

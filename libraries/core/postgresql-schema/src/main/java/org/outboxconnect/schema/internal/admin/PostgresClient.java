@@ -29,7 +29,7 @@ public class PostgresClient implements AutoCloseable {
   /** Statements with a result. */
   @FunctionalInterface
   public interface Work<T> {
-    /** Runs them. */
+    /** Runs the statements, and returns their result. */
     T run() throws SQLException;
   }
 
@@ -40,10 +40,10 @@ public class PostgresClient implements AutoCloseable {
   private @Nullable String offPath;
 
   /**
-   * Does not connect yet.
+   * Creates a client without connecting.
    *
    * @param schema if it is given, {@link #locate} looks only there
-   * @param timeout of one query; zero for none
+   * @param timeout the time limit of one query; zero for none
    */
   public PostgresClient(DataSource source, @Nullable String schema, Duration timeout) {
     this.source = source;
@@ -51,7 +51,7 @@ public class PostgresClient implements AutoCloseable {
     this.timeout = timeout;
   }
 
-  /** Opens further connections. */
+  /** The data source, for opening further connections. */
   public DataSource dataSource() {
     return source;
   }
@@ -68,7 +68,8 @@ public class PostgresClient implements AutoCloseable {
   }
 
   /**
-   * Reports a failure by its first line, because the others can quote a row. It keeps the cause.
+   * Runs statements, and translates their failure. The message has only the error's first line,
+   * because the others can quote a row. The original exception is kept as the cause.
    */
   <T> T call(Work<T> work) {
     try {

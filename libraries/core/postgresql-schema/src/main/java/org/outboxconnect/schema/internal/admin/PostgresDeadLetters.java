@@ -12,13 +12,16 @@ import org.outboxconnect.storeadmin.DeadLetters;
 /** The rows of {@code inbox_parked} in PostgreSQL that a command selects. */
 final class PostgresDeadLetters implements DeadLetters {
 
-  /** A record without a valid message ID is known by its position. */
+  /** SQL for a record's position in Kafka, which identifies a record without a valid message ID. */
   private static final String POSITION =
       "concat_ws(':', topic, partition, record_offset & %s)".formatted(MovedOffsets.GENERATION - 1);
 
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
-  /** Later records of a key wait for the earlier ones, so they are retried with them. */
+  /**
+   * Requests a retry of the later records of a changed key. They wait for the earlier ones, so they
+   * are retried with them.
+   */
   private static final String WAITING =
       """
       UPDATE inbox_parked AS later SET retry = 'requested' FROM changed
@@ -37,10 +40,15 @@ final class PostgresDeadLetters implements DeadLetters {
   private final PostgresClient database;
   private final @Nullable Object[] selection;
 
-  /** A JSON array of {@link #KEY}. The rows no longer show them once they are applied. */
+  /**
+   * The keys of the retried rows, as a JSON array of {@link #KEY}. They are kept here, because the
+   * rows no longer show them once they are applied.
+   */
   private @Nullable String retriedKeys;
 
-  /** Selects by consumer and IDs, where null is all. Rows that arrive later are never selected. */
+  /**
+   * Selects by consumer and IDs, where null selects all. Rows that arrive later are never selected.
+   */
   PostgresDeadLetters(
       PostgresClient database, @Nullable String consumer, @Nullable List<String> ids)
       throws SQLException {

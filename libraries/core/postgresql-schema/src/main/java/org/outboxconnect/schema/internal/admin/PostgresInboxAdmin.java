@@ -16,10 +16,16 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 /** The inbox and the tables of its consumers. {@link #isInstalled} puts them on the search path. */
 public final class PostgresInboxAdmin extends PostgresInstallable implements InboxAdmin {
 
-  /** For each consumer, so that the dead letters of one cannot hide those of another. */
+  /**
+   * The maximum number of dead letters that are counted. It applies to each consumer, so that the
+   * dead letters of one cannot hide those of another.
+   */
   private static final int MAX_COUNTED = 100_000;
 
-  /** It steps from consumer to consumer along the primary key. */
+  /**
+   * Counts the dead letters of each consumer. It steps from consumer to consumer along the primary
+   * key.
+   */
   private static final String BACKLOGS =
       """
       WITH RECURSIVE named (consumer, number) AS (
@@ -39,7 +45,10 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
     super(database, SchemaScripts.INBOX);
   }
 
-  /** An application may have its own table named inbox. */
+  /**
+   * Whether our inbox exists. It looks for {@code inbox_progress}, because an application may have
+   * its own table named inbox.
+   */
   @Override
   public boolean isInstalled() {
     return database.call(() -> database.locate("inbox_progress")).isPresent();
@@ -63,7 +72,10 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
     return database.call(() -> backlogs(database.connection(), "inbox_parked"));
   }
 
-  /** Of one table {@code inbox_parked}, whose cost does not grow with its rows. */
+  /**
+   * Reads each consumer's backlog from one {@code inbox_parked} table. The cost does not grow with
+   * the table's rows.
+   */
   public static List<Backlog> backlogs(Connection connection, String table) throws SQLException {
     return Queries.query(
         connection,

@@ -6,7 +6,9 @@ import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.storeadmin.Installable;
 
-/** Applies the migrations alone. Roles, publications and slots are left to outboxctl. */
+/**
+ * Installs by applying only the migrations. Roles, publications and slots are left to outboxctl.
+ */
 abstract class PostgresInstallable implements Installable {
   final PostgresClient database;
   private final SchemaScripts scripts;

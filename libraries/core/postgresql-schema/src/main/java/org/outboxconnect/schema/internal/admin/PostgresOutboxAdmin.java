@@ -27,7 +27,10 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
     return database.call(() -> database.qualify(table) != null);
   }
 
-  /** Under CDC, it includes retained rows that are delivered but not yet marked. */
+  /**
+   * Counts the unpublished rows. Under CDC, that includes retained rows that are delivered but not
+   * yet marked.
+   */
   @Override
   public long undelivered() {
     return isInstalled()

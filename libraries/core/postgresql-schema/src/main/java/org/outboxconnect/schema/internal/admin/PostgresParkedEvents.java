@@ -15,13 +15,19 @@ import org.outboxconnect.storeadmin.PendingEvents;
 /** The parked events of an outbox in PostgreSQL: those of the polling relay, and held ones. */
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
-  /** Only columns that outbox_housekeeper may read. */
+  /**
+   * Selects the parked events of the polling relay, using only columns that outbox_housekeeper may
+   * read.
+   */
   private static final String PARKED =
       """
       SELECT event_id, reason, attempts, first_at, last_at FROM %s WHERE state = 'parked'
       """;
 
-  /** An event that waits for its topic counts only if it is named. */
+  /**
+   * Selects events from {@code outbox_held}. An event that waits for its topic is included only if
+   * the caller names it by ID.
+   */
   private static final String HELD_AND_PARKED =
       """
       SELECT event_id, CASE WHEN holds_topic THEN format('%%s; all events for topic %%s wait for this one', reason, topic)
@@ -32,7 +38,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   private static final String SELECTED =
       "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
 
-  /** A message that holds no event has only the column content. */
+  /**
+   * The FROM clause that finds a held event and extracts its columns. A message that holds no event
+   * has only the column {@code content}.
+   */
   private static final String HELD =
       """
       FROM outbox_held AS held, LATERAL (SELECT
@@ -43,7 +52,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       WHERE event_id = ?::uuid AND outbox_table = ?::regclass AND state <> 'spilled' ORDER BY state <> 'parked', place LIMIT 1
       """;
 
-  /** Without casts, because the texts of an invalid event need not be JSON. */
+  /**
+   * The select list that describes a held event. It has no casts, because the values of an invalid
+   * event need not be JSON.
+   */
   private static final String HELD_EVENT =
       """
       SELECT coalesce(aggregate_type, ''), coalesce(aggregate_id, ''), coalesce(event_type, ''), committed_at,
@@ -93,13 +105,19 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
         });
   }
 
-  /** It needs no privilege, which roles of an earlier admin/1_roles.sql lack. */
+  /**
+   * Whether {@code outbox_held} may have rows. It checks the table's size, which needs no
+   * privilege, because roles from an earlier admin/1_roles.sql lack the privilege to read it.
+   */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")
         && database.holds("SELECT pg_relation_size('outbox_held') > 0");
   }
 
-  /** The held copy comes first, because a transient event has no row. */
+  /**
+   * Finds an event among the held ones, or else in the outbox table. The held copy comes first,
+   * because a transient event has no row.
+   */
   private <T> Optional<T> find(
       String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {
     return database.call(
@@ -133,7 +151,10 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
     return found;
   }
 
-  /** outbox_housekeeper may read the topic of a held event, but no aggregate type. */
+  /**
+   * Returns the queries for destinations that this role may run. outbox_housekeeper may read the
+   * topic of a held event, but no aggregate type.
+   */
   private List<String> destinationQueries() throws SQLException {
     String mayRead = "SELECT has_column_privilege(?::text, ?::text, 'SELECT')";
     List<String> queries = new ArrayList<>();

@@ -29,7 +29,9 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private static final int BATCH_EVENTS = 10_000;
   private static final int BATCH_CHARACTERS = 2_000_000;
 
-  /** Each can have a megabyte. */
+  /**
+   * The fetch size for events with their content. It is small, because each can have a megabyte.
+   */
   private static final int FETCHED_CONTENTS = 32;
 
   private static final String EVENTS =
@@ -65,7 +67,10 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
         () -> change(true, () -> new Batch(CORRECT, ParkedEvents.COLUMNS, selected, correction)));
   }
 
-  /** A restarted CDC relay locks held events in the opposite order, until it has moved them all. */
+  /**
+   * Changes the selected events in one transaction, and retries after a deadlock. A restarted CDC
+   * relay locks held events in the opposite order, until it has moved them all.
+   */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {
       Batch batch = batches.get();

@@ -97,7 +97,10 @@ public record PostgresReplays(PostgresClient database, String table) implements 
                     .get(0)));
   }
 
-  /** Without an end, the selection ends now, so that it does not grow after the plan. */
+  /**
+   * Returns the arguments for {@link #SELECTION}. A selection without an end time ends now, so that
+   * it does not grow after the plan.
+   */
   private @Nullable Object[] arguments(OutboxAdmin.Selection events) throws SQLException {
     return new @Nullable Object[] {
       events.ids() == null ? null : events.ids().toArray(String[]::new),
@@ -110,7 +113,9 @@ public record PostgresReplays(PostgresClient database, String table) implements 
     };
   }
 
-  /** Discarded events are recorded from V17 on. */
+  /**
+   * Counts the discarded events that match a selection. Discarded events are recorded from V17 on.
+   */
   private long discarded(@Nullable Object[] events) throws SQLException {
     @Nullable Object[] byTheirIds = events.clone();
     byTheirIds[0] = table;
@@ -124,7 +129,10 @@ public record PostgresReplays(PostgresClient database, String table) implements 
             byTheirIds);
   }
 
-  /** How many of the selected events, or for null of the unsent ones, are binary or tombstones. */
+  /**
+   * Counts the binary events and tombstones in a selection. For null, it counts those that replays
+   * have not sent yet.
+   */
   public long countBinary(OutboxAdmin.@Nullable Selection selection) throws SQLException {
     String sql =
         "SELECT count(*) FROM %s WHERE jsonb_exists(headers, '%s') AND (id, created_at) IN "
@@ -157,7 +165,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
     }
   }
 
-  /** From V19 on. */
+  /** Whether {@code outbox_replays} has the column {@code rate}, as it does from V19 on. */
   private boolean hasRate() throws SQLException {
     return database.holds(
         "SELECT true FROM pg_attribute WHERE attrelid = 'outbox_replays'::regclass AND attname = 'rate'");

@@ -23,7 +23,10 @@ import org.outboxconnect.storeadmin.StoreAdminException;
  */
 public record PostgresStatus(PostgresClient database, String table) {
 
-  /** Two installations can have the same owner. */
+  /**
+   * Finds the schemas whose status function may cover an outbox. There can be several, because two
+   * installations can have the same owner.
+   */
   private static final String HOMES =
       """
       SELECT pronamespace::regnamespace::text FROM pg_catalog.pg_class AS class, pg_catalog.pg_proc AS function
@@ -49,14 +52,20 @@ public record PostgresStatus(PostgresClient database, String table) {
       JOIN pg_catalog.pg_class AS c ON relnamespace = n.oid AND relname = (pg_catalog.parse_ident(outbox_table))[2]
       """;
 
-  /** The subquery hides the limit from the planner, which then prefers the index's order. */
+  /**
+   * Counts the unpublished rows, up to a limit. The subquery hides the limit from the planner,
+   * which then prefers the index's order.
+   */
   private static final String WAITING =
       """
       SELECT count(*) FROM (
         SELECT FROM %s WHERE published_at IS NULL AND position >= ? ORDER BY position LIMIT (SELECT 100000)) AS waiting
       """;
 
-  /** Any role can create a function with this name, so it must have the outbox's owner. */
+  /**
+   * Returns a row if {@code outbox_first_waiting} may be called. Any role can create a function
+   * with this name, so it must have the outbox's owner.
+   */
   private static final String HAS_FIRST_WAITING =
       """
       SELECT FROM pg_catalog.pg_proc AS function, pg_catalog.pg_class AS class
@@ -64,7 +73,10 @@ public record PostgresStatus(PostgresClient database, String table) {
         AND prosecdef AND pg_catalog.has_function_privilege(function.oid, 'EXECUTE')
       """;
 
-  /** A running connector sends fallback rows by itself. */
+  /**
+   * The age up to which fallback rows are not reported under CDC, because a running connector sends
+   * them by itself.
+   */
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
@@ -91,7 +103,10 @@ public record PostgresStatus(PostgresClient database, String table) {
         .get(0);
   }
 
-  /** Two readings of a clock can differ by less than zero. */
+  /**
+   * Converts seconds into an age of at least zero. The difference between two readings of a clock
+   * can be negative.
+   */
   static Duration age(double seconds) {
     return Duration.ofMillis(Math.max(0, Math.round(seconds * 1000)));
   }
@@ -164,7 +179,10 @@ public record PostgresStatus(PostgresClient database, String table) {
         : 0;
   }
 
-  /** The monitor's role may not read the ID from the polling relay's table. */
+  /**
+   * Reads the details of the oldest parked event; null if they cannot be read. The ID comes from
+   * the status, because the monitor's role may not read it from the polling relay's table.
+   */
   private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
       throws SQLException {
     String id = status.getString("parked_event_id");

@@ -1,5 +1,5 @@
 /**
- * PostgreSQL behind the administrative interface. It reads every schema version that has a
+ * Implements the administrative interface for PostgreSQL. It reads every schema version that has a
  * registry.
  */
 @NullMarked
