@@ -32,25 +32,26 @@ public final class OutboxRelay implements AutoCloseable {
     this.loop = loop;
   }
 
-  /** Starts with the defaults. It needs a database and {@link Builder#kafka}. */
+  /** Returns a builder with the default settings. It needs a database and {@link Builder#kafka}. */
   public static Builder builder() {
     return new Builder();
   }
 
-  /** Call it after a commit, so that the relay reads without waiting for its next poll. */
+  /** Makes the relay read without waiting for its next poll. Call it after a commit. */
   public void wakeUp() {
     loop.wakeUp();
   }
 
-  /** The current state. It does not contact a server. */
+  /** Returns the relay's current state, without contacting a server. */
   public RelayHealth health() {
     return loop.health();
   }
 
   /**
-   * Leaves its buckets to the other instances, after up to 3 seconds for events in flight. The last
-   * instance first publishes the waiting events, for up to {@link Builder#drainTimeout}, and warns
-   * about the rest. With the default, it returns within 10 seconds if a server hangs.
+   * Stops the relay. It leaves its buckets to the other instances, after waiting up to 3 seconds
+   * for events in flight. The last instance first publishes the waiting events, for up to {@link
+   * Builder#drainTimeout}, and warns about the rest. With the default timeout, this method returns
+   * within 10 seconds if a server hangs.
    */
   @Override
   public void close() {
@@ -74,8 +75,8 @@ public final class OutboxRelay implements AutoCloseable {
     private Builder() {}
 
     /**
-     * The application's data source. On PostgreSQL with HikariCP, the relay connects as the pool
-     * does but outside it, and from any other pool it borrows one connection, which it never
+     * Sets the application's data source. On PostgreSQL with HikariCP, the relay connects as the
+     * pool does but outside it, and from any other pool it borrows one connection, which it never
      * returns. On other databases it borrows connections only briefly.
      */
     public Builder dataSource(DataSource dataSource) {
@@ -84,10 +85,10 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * The relay's own URL, in any form that {@code outboxctl --url} accepts. It takes precedence,
-     * and can bypass a transaction pooler.
+     * Sets the relay's own database URL, in any form that {@code outboxctl --url} accepts. It takes
+     * precedence over the data source, and can bypass a transaction pooler.
      *
-     * @param user null if the URL or the driver supplies it, as for the password
+     * @param user null if the URL or the driver supplies it; the same applies to the password
      */
     public Builder url(String url, @Nullable String user, @Nullable String password) {
       this.url = requireNonNull(url, "url");
@@ -106,9 +107,10 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * Producer settings that can change, such as a login that is rotated. They override those of
-     * {@link #kafka}. The relay asks before each poll, so the supplier must be fast and
-     * thread-safe, and reconnects when the answer does not equal the last one.
+     * Sets a supplier of producer settings that can change, such as rotated credentials. They
+     * override those of {@link #kafka}. The relay calls the supplier before each poll, so it must
+     * be fast and thread-safe. The relay reconnects when the result does not equal the previous
+     * one.
      */
     public Builder changingKafka(Supplier<? extends Map<String, ?>> producerSettings) {
       this.changingKafka = requireNonNull(producerSettings, "producerSettings");
@@ -116,9 +118,9 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * How long {@link OutboxRelay#close} publishes waiting events if no other relay runs; 10
-     * seconds by default. It gives up if a server fails, or after half that time without progress,
-     * but at least 5 seconds.
+     * Sets how long {@link OutboxRelay#close} publishes waiting events if no other relay runs; 10
+     * seconds by default. It gives up if a server fails, or if it makes no progress for half that
+     * time or 5 seconds, whichever is longer.
      */
     public Builder drainTimeout(Duration timeout) {
       if (timeout.isNegative() || timeout.toDays() > 0) {
@@ -147,7 +149,7 @@ public final class OutboxRelay implements AutoCloseable {
       return this;
     }
 
-    /** Receives what the relay does. */
+    /** Sets the listener that is notified of the relay's activity. */
     public Builder listener(RelayListener listener) {
       this.listener = requireNonNull(listener, "listener");
       return this;
@@ -189,7 +191,7 @@ public final class OutboxRelay implements AutoCloseable {
       } catch (UnknownHostException e) {
         host = "localhost";
       }
-      // The end of a pod's name is what distinguishes it.
+      // Keep the end of a long name, because that is what distinguishes one pod from another.
       host = host.replaceAll("[^!-~]", "?");
       return host.substring(Math.max(0, host.length() - 40)) + ":" + ProcessHandle.current().pid();
     }

@@ -3,8 +3,8 @@ package org.outboxconnect.relay;
 import java.time.Duration;
 
 /**
- * Receives what a relay does, for metrics. The relay's thread calls it, so it must not block. An
- * exception is logged, and does not affect delivery.
+ * Is notified of a relay's activity, for metrics. The relay's thread calls it, so it must not
+ * block. An exception is logged, and does not affect delivery.
  */
 public interface RelayListener {
 

@@ -20,7 +20,10 @@ public record EventRow(
 
   private static final String TOO_LARGE = "content";
 
-  /** For a store whose schema guarantees the types of the fields. */
+  /**
+   * Creates a row without an invalid field, for a store whose schema guarantees the types of the
+   * fields.
+   */
   public EventRow(
       Event event,
       @Nullable String eventType,
@@ -35,7 +38,7 @@ public record EventRow(
     return new EventRow(event, null, null, null, null, TOO_LARGE);
   }
 
-  /** Whether {@link #tooLarge} has created it. */
+  /** Whether this row stands for an event that was too large to load. See {@link #tooLarge}. */
   public boolean isTooLarge() {
     return TOO_LARGE.equals(invalidField);
   }
@@ -49,7 +52,7 @@ public record EventRow(
     return text == null ? 0 : text.length();
   }
 
-  /** Without content. */
+  /** Identifies the event, without revealing its content. */
   @Override
   public String toString() {
     return event.toString();

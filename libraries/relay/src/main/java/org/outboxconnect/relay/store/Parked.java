@@ -7,16 +7,16 @@ package org.outboxconnect.relay.store;
  * @param reason as it was stored; empty if the store does not return it
  */
 public record Parked(Event event, int attempts, State state, String reason) {
-  /** Without a reason. */
+  /** Creates an entry with an empty reason. */
   public Parked(Event event, int attempts, State state) {
     this(event, attempts, state, "");
   }
 
   /** What happens to the event next. */
   public enum State {
-    /** The relay sends it again after a backoff. */
+    /** The relay sends the event again after a backoff. */
     RETRYING,
-    /** It waits for an operator. */
+    /** The event waits for an operator. */
     PARKED,
     /** An operator has requested a retry. */
     RELEASED

@@ -7,25 +7,25 @@ public final class StoreException extends Exception {
 
   private static final long serialVersionUID = 1L;
 
-  /** What it takes to continue. */
+  /** Classifies a failure by what the relay needs in order to continue. */
   public enum Kind {
-    /** Only time, as after a restart of the database. */
+    /** The failure passes with time, as after a restart of the database. */
     TRANSIENT,
-    /** A usable outbox. A migration that is running may provide it. */
+    /** The outbox is not usable. A migration that is running may fix that. */
     UNUSABLE,
-    /** An operator, as for a wrong password. */
+    /** The failure needs an operator, as a wrong password does. */
     PERMANENT
   }
 
   private final Kind kind;
 
-  /** Creates it with the driver's exception, if there is one. */
+  /** Creates an exception whose cause is the driver's exception, if there is one. */
   public StoreException(Kind kind, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.kind = kind;
   }
 
-  /** What it takes to continue. */
+  /** Returns what the relay needs in order to continue. */
   public Kind kind() {
     return kind;
   }

@@ -8,10 +8,7 @@ import org.jspecify.annotations.Nullable;
 public interface StoreProvider {
 
   /**
-   * The store at a URL; empty if the scheme belongs to another store. It does not connect, because
-   * a relay may start while its database is down.
-   *
-   * @param user null if the URL or the driver supplies it, as for the password
+   * @param user null if the URL or the driver supplies it; the same applies to the password
    * @param instance the name that operators see for this relay
    */
   Optional<OutboxStore> forUrl(

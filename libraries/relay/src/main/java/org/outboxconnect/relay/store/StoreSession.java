@@ -24,9 +24,9 @@ public interface StoreSession extends AutoCloseable {
   Share share() throws StoreException;
 
   /**
-   * Shows the other relays, until the session ends, a digest of where this one sends events. A
-   * later call may replace it or add to it. A store that ignores it cannot detect two services that
-   * share an outbox by mistake.
+   * Publishes a digest of where this relay sends events, which the other relays see until the
+   * session ends. A later call may replace it or add to it. A store that ignores it cannot detect
+   * two services that share an outbox by mistake.
    */
   default void declare(int destination) throws StoreException {}
 
@@ -75,7 +75,10 @@ public interface StoreSession extends AutoCloseable {
   /** Makes the next read query the database, in a store that skips reads while it seems idle. */
   default void expectEvents() {}
 
-  /** Whether the reads since the last rescan have covered the earlier events of its aggregate. */
+  /**
+   * Whether the reads since the last rescan have covered the earlier events of this event's
+   * aggregate.
+   */
   boolean hasReached(Event event);
 
   /**
@@ -105,7 +108,9 @@ public interface StoreSession extends AutoCloseable {
   /** Removes the entries of events that were parked. */
   void unpark(List<Event> events) throws StoreException;
 
-  /** Waits for a commit, and returns whether one came. Only if {@link StoreSettings#listens}. */
+  /**
+   * Waits for a commit, and returns whether one came. Called only if {@link StoreSettings#listens}.
+   */
   boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
 
   /**
@@ -117,17 +122,18 @@ public interface StoreSession extends AutoCloseable {
   @Override
   void close();
 
-  /** This relay is number {@code index}, from 0, of {@code count}. */
+  /**
+   * A relay's place among those that share the buckets: number {@code index}, from 0, of {@code
+   * count}.
+   */
   record Share(int index, int count) {}
 
   /**
-   * What to read.
-   *
    * @param retries events to read again, whatever the exclusions say
-   * @param limit the most new events, which may be 0
-   * @param known excluded, because they are in flight or parked
-   * @param waiting excluded: by {@link Event#aggregate}, the events from this position on
-   * @param suspendedTypes excluded, because their topics are unavailable
+   * @param limit the maximum number of new events, which may be 0
+   * @param known events to exclude, because they are in flight or parked
+   * @param waiting for each {@link Event#aggregate}, the position from which to exclude its events
+   * @param suspendedTypes aggregate types to exclude, because their topics are unavailable
    * @param isSuspended excludes further events, because their partitions are unavailable
    */
   record Query(
@@ -139,7 +145,7 @@ public interface StoreSession extends AutoCloseable {
       List<String> suspendedTypes,
       Predicate<Event> isSuspended) {
 
-    /** While all partitions of the other topics are available. */
+    /** Creates a query that excludes no single partition. */
     public Query(
         Set<Integer> buckets,
         List<Event> retries,
@@ -150,7 +156,7 @@ public interface StoreSession extends AutoCloseable {
       this(buckets, retries, limit, known, waiting, suspendedTypes, event -> false);
     }
 
-    /** Whether it has to wait for an earlier event, a topic or a partition. */
+    /** Whether the event has to wait for an earlier event, a topic or a partition. */
     public boolean holdsBack(Event event) {
       return (event.aggregateType() != null && suspendedTypes.contains(event.aggregateType()))
           || isSuspended.test(event)
@@ -160,15 +166,13 @@ public interface StoreSession extends AutoCloseable {
   }
 
   /**
-   * What a read has found.
-   *
-   * @param retries those that are still unpublished
+   * @param retries the requested retries that are still unpublished
    * @param isLast whether there are no further new events
    * @param heldBack events that the query holds back, and that the store wants to {@link #hold}
    */
   record Batch(List<EventRow> retries, List<EventRow> rows, boolean isLast, List<Event> heldBack) {
 
-    /** Without events to hold. */
+    /** Creates a batch without events to hold. */
     public Batch(List<EventRow> retries, List<EventRow> rows, boolean isLast) {
       this(retries, rows, isLast, List.of());
     }
@@ -177,7 +181,7 @@ public interface StoreSession extends AutoCloseable {
   /** Marks events without owning their buckets, which is safe once Kafka has acknowledged them. */
   interface Marks extends AutoCloseable {
 
-    /** Returns how many events it has marked. */
+    /** Marks events as published, and returns how many it has marked. */
     int mark(List<Event> events) throws StoreException;
 
     /** Whether it uses several connections. Otherwise the session marks some of the events. */

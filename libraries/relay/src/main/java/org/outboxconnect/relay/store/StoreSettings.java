@@ -4,12 +4,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The relay's settings that concern its store.
- *
  * @param table the outbox, as the user wrote it
  * @param sessionTimeout how long a frozen relay keeps its buckets
  * @param listens whether the store signals commits
- * @param readsCreatedAt whether rows need their time
+ * @param readsCreatedAt whether rows must include their creation time
  * @param maxBatchBytes a read ends with the event that reaches this size
  * @param maxEventBytes a larger event cannot be sent, so a read returns {@link EventRow#tooLarge}
  * @param explicitTopics the relay's allow-list, for a store that shows it to writers
@@ -22,7 +20,7 @@ public record StoreSettings(
     long maxBatchBytes,
     long maxEventBytes,
     List<String> explicitTopics) {
-  /** Without explicit topics. */
+  /** Creates settings without explicit topics. */
   public StoreSettings(
       String table,
       Duration sessionTimeout,
@@ -33,7 +31,7 @@ public record StoreSettings(
     this(table, sessionTimeout, listens, readsCreatedAt, maxBatchBytes, maxEventBytes, List.of());
   }
 
-  /** Loads events of any size. */
+  /** Creates settings that load events of any size, without explicit topics. */
   public StoreSettings(
       String table,
       Duration sessionTimeout,

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows a closing relay through the events that were committed before, and reports those that it
- * leaves. Its end is the end of one read, so other writers cannot prolong it.
+ * Tracks a closing relay while it publishes the events that were committed before the close, and
+ * reports those that it leaves unpublished. Reading ends as soon as one read reaches the end of the
+ * outbox, so other writers cannot prolong the drain.
  */
 final class Drain {
 
@@ -37,7 +38,7 @@ final class Drain {
   private volatile @Nullable String rest = "Events may still wait";
   private @Nullable StoreSession session;
 
-  /** Null before the session's first read. */
+  /** The buckets of the session's latest read; null before its first read. */
   private @Nullable Set<Integer> buckets;
 
   private boolean hasReadAll;
@@ -47,7 +48,7 @@ final class Drain {
     this.timeoutNanos = timeout.toNanos();
   }
 
-  /** The same session, whose reads it observes. */
+  /** Wraps a session in a proxy through which this drain observes its reads. */
   StoreSession watch(StoreSession opened) {
     session = opened;
     buckets = null;
@@ -61,10 +62,11 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    boolean isDraining = hasBegun; // an earlier read can miss the last commit
+    boolean isDraining = hasBegun; // a read that began before the drain can miss the last commit
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
-    } else if (method.getName().equals("rescan")) { // as for events that were cancelled
+    } else if (method.getName().equals("rescan")) {
+      // a rescan finds events again, such as cancelled ones
       hasReadAll = false;
     }
     try {
@@ -89,7 +91,7 @@ final class Drain {
     return buckets != null && buckets.size() == StoreSession.BUCKETS;
   }
 
-  /** Returns whether this is the first call. Thread-safe. */
+  /** Starts the drain, and returns whether this is the first call. Thread-safe. */
   synchronized boolean begin() {
     if (hasBegun) {
       return false;
@@ -108,17 +110,20 @@ final class Drain {
     hasEnded = true;
   }
 
-  /** Thread-safe. */
+  /** Whether the drain has ended, timed out or stalled. Thread-safe. */
   boolean isOver() {
     return hasEnded || System.nanoTime() - beginNanos >= timeoutNanos || isStalled();
   }
 
-  /** Thread-safe. */
+  /** Whether the drain has made no progress for too long. Thread-safe. */
   boolean isStalled() {
     return System.nanoTime() - progressNanos >= Math.max(MIN_PATIENCE_NANOS, timeoutNanos / 2);
   }
 
-  /** An idle store may have skipped its reads until its change feed reports the last commit. */
+  /**
+   * Makes the next read query the database. An idle store may otherwise skip reads until its change
+   * feed reports the last commit.
+   */
   void expectEvents() {
     hasReadAll = false;
     if (session != null) {
@@ -131,8 +136,9 @@ final class Drain {
   }
 
   /**
-   * Whether another relay would publish the rest. One without a cluster cannot reach Kafka, unless
-   * it is a Connect task, which shows by the buckets that it withholds.
+   * Whether another relay would publish the remaining events. A peer that has declared no Kafka
+   * cluster cannot reach Kafka, unless it is a Connect task. Such a task is recognized by the
+   * buckets that this relay does not get.
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();
@@ -148,7 +154,10 @@ final class Drain {
         .findFirst();
   }
 
-  /** Asks after this relay has left, so that two that stop at once cannot rely on each other. */
+  /**
+   * Whether a live peer takes over the remaining events. Call it after this relay has closed its
+   * session, so that two relays that stop at once cannot rely on each other.
+   */
   boolean handsOver(OutboxStore store) throws StoreException {
     session = null;
     try (StoreSession visitor = store.open()) {
@@ -161,7 +170,7 @@ final class Drain {
     }
   }
 
-  /** Call it after the engine's last marks. */
+  /** Counts the events that remain unpublished. Call it after the engine's last marks. */
   void countRest() throws StoreException {
     if (session == null || buckets == null || !ownsAll()) {
       return;
@@ -177,7 +186,7 @@ final class Drain {
     }
   }
 
-  /** Thread-safe. */
+  /** Logs a warning if events may remain unpublished. Thread-safe. */
   void warnAboutRest(OutboxStore store, @Nullable String problem) {
     String known = rest;
     if (known != null) {

@@ -12,10 +12,16 @@ import org.outboxconnect.relay.store.StoreSettings;
 /** The engine's settings, and those that Connect would apply for the connector. */
 public final class EmbeddedSettings extends RelaySettings {
 
-  /** Less than the connector's, because the heap belongs to the application. */
+  /**
+   * The size limit of one read. It is lower than the connector's, because the heap belongs to the
+   * application.
+   */
   private static final long MAX_BATCH_BYTES = 4L * 1024 * 1024;
 
-  /** Shorter than the connector's, because a commit wakes only one of several instances. */
+  /**
+   * The default of the maximum poll interval. It is shorter than the connector's, because a commit
+   * wakes only one of several instances.
+   */
   private static final String MAX_POLL_MILLIS = "200";
 
   private static final String PARTITIONS = "topic.creation.default.partitions";
@@ -50,7 +56,10 @@ public final class EmbeddedSettings extends RelaySettings {
     super(DEFINITION, values);
   }
 
-  /** Throws {@link IllegalArgumentException} for an unknown key or an invalid value. */
+  /**
+   * Parses the settings. Throws {@link IllegalArgumentException} for an unknown key or an invalid
+   * value.
+   */
   public static EmbeddedSettings parse(Map<String, String> given) {
     Map<String, String> values = new HashMap<>(given);
     values.putIfAbsent(MAX_INTERVAL_CONFIG, MAX_POLL_MILLIS);
@@ -70,20 +79,24 @@ public final class EmbeddedSettings extends RelaySettings {
     }
   }
 
-  /** The consumers of an explicit topic may be used to the order of a single producer. */
+  /**
+   * Whether one relay owns all buckets. By default it does if there are explicit topics and the
+   * store keeps their order, because their consumers may rely on the order of a single producer.
+   */
   @Override
   protected boolean wantsOneOwner(boolean keepsOrder) {
     Boolean isShared = getBoolean(SHARED);
     return isShared == null ? keepsOrder && !explicitTopics().entries().isEmpty() : !isShared;
   }
 
-  /** What the store needs to know. */
+  /** Returns the settings that concern the store. */
   public StoreSettings forStore() {
     return forStore(MAX_BATCH_BYTES);
   }
 
   /**
-   * By default, an explicit topic has the partitions that a producer's first send would give it.
+   * Describes a topic to create. By default, an explicit topic gets the broker's default number of
+   * partitions, as it would from a producer's first send.
    */
   NewTopic newTopic(String name) {
     boolean usesBrokerDefault =

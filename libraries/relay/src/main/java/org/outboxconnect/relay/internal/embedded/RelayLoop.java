@@ -28,7 +28,10 @@ public final class RelayLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RelayLoop.class);
   private static final long RECONNECT_SECONDS = 1;
 
-  /** For a problem that needs an operator. Each attempt may send events again. */
+  /**
+   * The retry delay after a problem that needs an operator. It is longer, because each attempt may
+   * send events again.
+   */
   private static final long RECHECK_SECONDS = 10;
 
   private static final long KAFKA_RETRY_SECONDS = 5;
@@ -53,7 +56,7 @@ public final class RelayLoop implements AutoCloseable {
   private volatile @Nullable String problem;
   private volatile @Nullable VirtualMachineError fatal;
 
-  /** Does not connect yet. */
+  /** Creates the loop without connecting. */
   public RelayLoop(
       String instance,
       EmbeddedSettings settings,
@@ -93,7 +96,10 @@ public final class RelayLoop implements AutoCloseable {
     return this;
   }
 
-  /** Waits for Kafka only if there is another relay's cluster to compare. */
+  /**
+   * Declares this relay's destination, and fails if a live relay has another. Waits for Kafka only
+   * if there is another relay's cluster to compare.
+   */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
       if (destination.hasPeerWithCluster()) {
@@ -123,7 +129,8 @@ public final class RelayLoop implements AutoCloseable {
         try {
           pollOrWait();
         } catch (VirtualMachineError e) {
-          fatal = e; // handling it needs memory too, so that is retried as well
+          // Handling the error needs memory too, so the next round does it, and can retry.
+          fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
       }
@@ -139,10 +146,10 @@ public final class RelayLoop implements AutoCloseable {
 
   private void stop() {
     try {
-      Thread.interrupted(); // the producer would not close otherwise
+      Thread.interrupted(); // clear the interrupt, or the producer would not close
       sender.close(); // before another instance gets the buckets
     } finally {
-      closeEngine(); // its lease would be renewed for as long as the JVM runs
+      closeEngine(); // otherwise its lease would be renewed for as long as the JVM runs
       reports.execute(store::writeErrors);
       reports.execute(store::close);
       reports.shutdown();
@@ -150,7 +157,10 @@ public final class RelayLoop implements AutoCloseable {
     }
   }
 
-  /** With a peer, it stops at once, so that a rolling restart does not wait. */
+  /**
+   * Publishes the waiting events before the relay stops. If a peer can take them over, it stops at
+   * once, so that a rolling restart does not wait.
+   */
   private void drain() throws StoreException, InterruptedException {
     followSettings();
     drain.expectEvents();
@@ -158,7 +168,7 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        sender.closeProducer(); // its late records would follow the next owner's
+        sender.closeProducer(); // otherwise its late records could follow the next owner's
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
           return;
@@ -178,7 +188,10 @@ public final class RelayLoop implements AutoCloseable {
     }
   }
 
-  /** Events that stay in flight fail with their producer, so they need a new session. */
+  /**
+   * Reconnects to Kafka if the producer settings have changed. It also opens a new session, because
+   * events that are still in flight fail with the old producer.
+   */
   private void followSettings() throws StoreException, InterruptedException {
     Engine current = engine;
     if (!sender.hasNewSettings()) {
@@ -198,13 +211,17 @@ public final class RelayLoop implements AutoCloseable {
     }
   }
 
-  /** The session and Kafka's clients may be in any state. */
+  /**
+   * Closes the session and disconnects from Kafka after a {@link VirtualMachineError}, which may
+   * have left them in any state.
+   */
   private void restartAfterFatalError() {
     VirtualMachineError error = fatal;
     if (error != null) {
       sender.disconnect();
       closeEngine();
-      reports.execute(store::writeErrors); // also replaces its thread, if the error has ended that
+      // also replaces the executor's thread, if the error has ended it
+      reports.execute(store::writeErrors);
       LOG.warn("Restarting the relay of {} after {}", store, error.toString());
       fatal = null;
     }
@@ -281,7 +298,8 @@ public final class RelayLoop implements AutoCloseable {
     } catch (RuntimeException e) {
       LOG.warn("Cannot close the session, which will expire", e);
     }
-    engine = null; // not after an OutOfMemoryError, because the session would keep its buckets
+    // An OutOfMemoryError skips this line, so the close is retried and frees the buckets.
+    engine = null;
   }
 
   /** Ends the wait for the next poll. */

@@ -20,17 +20,26 @@ public final class Buckets {
   private static final Logger LOG = LoggerFactory.getLogger(Buckets.class);
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Events that are still in flight after this may be sent twice. */
+  /**
+   * How long a bucket is held for its events in flight before it is handed over. Events that are
+   * still in flight after this may be sent twice.
+   */
   private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** By then the store has ended the session of a host that vanished. */
+  /**
+   * The number of failed attempts to acquire buckets after which a warning is logged. By then, the
+   * store has ended the session of a host that vanished.
+   */
   private static final int USUAL_ATTEMPTS = 30;
 
   private final @Nullable Share fixedShare;
   private final Logger log;
   private final Set<Integer> owned = new TreeSet<>();
 
-  /** No longer read, but held until the events that were in flight are settled. */
+  /**
+   * The buckets that are being handed over. They are no longer read, but are held until the events
+   * that were in flight are settled.
+   */
   private final Set<Integer> leaving = new TreeSet<>();
 
   private List<Event> unsettled = List.of();
@@ -135,9 +144,10 @@ public final class Buckets {
   }
 
   /**
-   * Reading a part would overtake the rest. This relay does not join those that share the buckets,
-   * such as earlier releases, because they would leave it a share that nobody reads. Bucket 0
-   * decides between two relays that try at once.
+   * Acquires all buckets or none, because reading only some would send their events ahead of the
+   * others. This relay does not join the relays that share the buckets, such as earlier releases,
+   * because they would leave it a share that nobody reads. Bucket 0 decides between two relays that
+   * try at once.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

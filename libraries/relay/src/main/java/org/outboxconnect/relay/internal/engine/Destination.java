@@ -32,7 +32,10 @@ public final class Destination {
     return session.destinations().keySet().stream().anyMatch(Destination::hasCluster);
   }
 
-  /** False for a Connect task, and for an embedded relay that is not connected to Kafka. */
+  /**
+   * Whether a declared destination includes a Kafka cluster. It does not for a Connect task, or for
+   * an embedded relay that is not connected to Kafka.
+   */
   public static boolean hasCluster(int destination) {
     return (destination & CLUSTER) != 0;
   }
@@ -76,7 +79,7 @@ public final class Destination {
     }
   }
 
-  /** From 1 to 65,535. */
+  /** Hashes a string to a number from 1 to 65,535. */
   private static int digest(String text) {
     CRC32 checksum = new CRC32();
     checksum.update(text.getBytes(StandardCharsets.UTF_8));

@@ -43,9 +43,7 @@ final class Dispatch {
   }
 
   /**
-   * Parks the invalid rows, and sends those that need not wait.
-   *
-   * @param probes are sent although their topics or partitions are suspended
+   * @param probes events that are sent although their topics or partitions are suspended
    */
   void send(List<EventRow> rows, List<Event> probes) throws StoreException, InterruptedException {
     List<Message> sendable = new ArrayList<>(rows.size());
@@ -70,7 +68,10 @@ final class Dispatch {
     sender.add(sendable);
   }
 
-  /** A row that has become invalid passes, so that {@link #send} parks it for that. */
+  /**
+   * Tests whether a parked row passes the host's SMTs and converters. A row that has become invalid
+   * counts as passing, so that {@link #send} parks it for its violation.
+   */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =
         row.invalidField() == null
@@ -132,7 +133,10 @@ final class Dispatch {
     return anyCancelled;
   }
 
-  /** Takes only the acknowledgements, and returns how many outcomes have arrived. */
+  /**
+   * Acts on the acknowledgements, discards the refusals, and returns how many outcomes have
+   * arrived.
+   */
   int settleAcknowledged(long maxMillis) throws InterruptedException {
     List<Outcomes.Outcome> taken = outcomes.take(maxMillis);
     taken.stream()
@@ -141,7 +145,10 @@ final class Dispatch {
     return taken.size();
   }
 
-  /** Leaves the first refusal, and whatever follows it, to {@link #settle}. */
+  /**
+   * Acts on the acknowledgements up to the first refusal. Leaves that refusal, and whatever follows
+   * it, to {@link #settle}.
+   */
   void settleUntilRefusal() {
     outcomes.takeUntilRefusal().forEach(this::acknowledged);
   }
@@ -193,7 +200,7 @@ final class Dispatch {
         consequence);
   }
 
-  /** Takes back the queued events. Only a rescan reads them again. */
+  /** Withdraws all queued events from the sender. Only a rescan reads them again. */
   void withdrawAll() {
     withdraw(event -> true);
   }

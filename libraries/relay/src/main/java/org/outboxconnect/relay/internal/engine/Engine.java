@@ -22,13 +22,19 @@ import org.outboxconnect.relay.store.StoreSession.Query;
  */
 public final class Engine implements AutoCloseable {
 
-  /** The host needs its thread back regularly, to pause or stop. */
+  /** The longest single wait. The host needs its thread back regularly, to pause or stop. */
   private static final long MAX_WAIT_MILLIS = 200;
 
-  /** Connect waits 5 seconds for all tasks of a worker. */
+  /**
+   * How long {@link #finish} waits for events in flight. Connect waits only 5 seconds for all tasks
+   * of a worker to stop.
+   */
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Finds an event that was held while it was being replayed, or by hand. */
+  /**
+   * The interval of the periodic rescan, which finds an event that was held while it was being
+   * replayed, or was held by hand.
+   */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
   private final RelaySettings settings;
@@ -90,7 +96,8 @@ public final class Engine implements AutoCloseable {
    */
   public boolean poll() throws StoreException, InterruptedException {
     destination.declare(sender.cluster(), StoreException.Kind.TRANSIENT);
-    // In this order: a refusal that makes the sender ready has to withdraw later events first.
+    // Wait first, then settle: a refusal can make the sender ready, and the events behind it must
+    // be withdrawn before anything is sent.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
     if (buckets.refresh(session, destination, inFlight, time.nanos())) {
@@ -109,7 +116,7 @@ public final class Engine implements AutoCloseable {
     return isReady;
   }
 
-  /** The host declares it before the first poll. */
+  /** Returns the destination, which the host declares before the first poll. */
   public Destination destination() {
     return destination;
   }
@@ -121,7 +128,7 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  /** Returns whether to read now. */
+  /** Waits briefly for room or for the next poll, and returns whether to read now. */
   private boolean awaitTurn() throws StoreException, InterruptedException {
     if (!hasRoom()) {
       marker.await();
@@ -148,7 +155,10 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  /** Parks an event at once whose refusal the host cannot report through its receipt. */
+  /**
+   * Parks an event at once. The host calls it for a refusal that it cannot report through the
+   * event's receipt.
+   */
   public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
   }
@@ -159,11 +169,11 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Nothing is sent or held before the store has confirmed that the session still owned the buckets
-   * when it read the rows, and that they are durable.
+   * Reads the next batch and sends it. Nothing is sent or held before the store has confirmed that
+   * the session still owned the buckets when it read the rows, and that the rows are durable.
    */
   private void read() throws StoreException, InterruptedException {
-    wakeUps.drainPermits(); // the query will see their events
+    wakeUps.drainPermits(); // the query below finds the events of all earlier wake-ups
     held.refresh(buckets.owned(), false);
     if (time.nanos() - nextRescanNanos >= 0) {
       nextRescanNanos = time.nanos() + RESCAN_NANOS;
@@ -251,8 +261,8 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Marks what is acknowledged, after a brief wait for what is in flight. Refusals do not count
-   * now, because the host may have closed its producer.
+   * Marks what is acknowledged, after a brief wait for what is in flight. Refusals are ignored
+   * here, because the host may have closed its producer.
    *
    * @param waits false if the producer is known to be stuck
    */

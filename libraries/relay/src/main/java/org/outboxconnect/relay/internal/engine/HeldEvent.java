@@ -30,7 +30,7 @@ final class HeldEvent {
     return state != State.PARKED && !isInFlight && time.nanos() - nextAttemptNanos >= 0;
   }
 
-  /** Each backoff is twice as long as the one before. */
+  /** Schedules the next attempt. Each backoff is twice as long as the one before, up to a limit. */
   void backOff() {
     int seconds = Math.min(MAX_BACKOFF_SECONDS, 1 << Math.min(attempts + uncountedAttempts - 1, 6));
     nextAttemptNanos = time.nanos() + TimeUnit.SECONDS.toNanos(seconds);
@@ -50,20 +50,27 @@ final class HeldEvent {
     }
   }
 
-  /** The first exception's name stays, because it tells how many of the attempts were retries. */
+  /**
+   * Counts a failed automatic retry. A reason that names a failure in an SMT or a converter is
+   * kept, because {@link #failedRetries} needs it to tell how many of the attempts were retries.
+   */
   void countFailedRetry(String why) {
     attempts++;
     reason = Refusal.isReasonInChain(why) ? reason : why;
   }
 
-  /** The automatic ones, since it was parked for a failure in an SMT or a converter. */
+  /**
+   * The number of automatic retries that have failed since the event was parked for a failure in an
+   * SMT or a converter.
+   */
   int failedRetries(int maxAttempts) {
     return attempts - attemptsBeforeParking(maxAttempts);
   }
 
   /**
-   * A failure that the host could repeat parks an event at once, and any other after all attempts.
-   * The stored count begins there, so that a later session can tell the automatic retries.
+   * The number of attempts that is stored when the event is parked for a failure in an SMT or a
+   * converter. A failure that the host could reproduce parks an event at once, and any other after
+   * all attempts. A later session subtracts this number to count the automatic retries.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

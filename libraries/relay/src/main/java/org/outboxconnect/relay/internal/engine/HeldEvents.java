@@ -33,10 +33,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class HeldEvents {
 
-  /** More than these are no fault of the events; nothing new is read then. */
+  /**
+   * The number of held events at which nothing new is read. So many failures point to a common
+   * cause, not to faults of the events.
+   */
   public static final int MAX_EVENTS = 10_000;
 
-  /** In one poll. */
+  /** The maximum number of events that one poll retries. */
   private static final int MAX_RETRIES = 100;
 
   static final String REFUSED = "refused";
@@ -68,12 +71,12 @@ public final class HeldEvents {
     this.hasExplicitTopics = !settings.explicitTopics().entries().isEmpty();
   }
 
-  /** The events, which a read has to exclude. */
+  /** The held events, which a read has to exclude. */
   Collection<Event> events() {
     return held.keySet();
   }
 
-  /** Those that were added since the last call. */
+  /** Returns the events that have become held since the last call. */
   List<Event> takeAdded() {
     List<Event> taken = added.stream().filter(held::containsKey).toList();
     added.clear();
@@ -87,16 +90,16 @@ public final class HeldEvents {
   }
 
   /**
-   * Aggregates, as {@link Event#aggregate} names them, with the position from which on their events
-   * have to wait.
+   * Maps each blocked aggregate, as {@link Event#aggregate} names it, to the position from which
+   * its events have to wait.
    */
   Map<String, Long> waiting() {
     return firstOfAggregate;
   }
 
   /**
-   * Whether so many are held that nothing new may be read. What lies before the last of them has
-   * been read by an earlier session, and comes first.
+   * Whether so many events are held that nothing new may be read. Reading continues up to the last
+   * held event, because an earlier session has read the events before it, and they come first.
    */
   boolean isFull() {
     return held.size() >= MAX_EVENTS && session.hasReached(held.lastKey());
@@ -131,8 +134,9 @@ public final class HeldEvents {
   }
 
   /**
-   * During a rolling deployment, the previous owner may have had a shorter allow-list, or a version
-   * without one. So a new owner checks such an event again.
+   * Converts a stored entry into a held event. An event that was parked for its explicit topic or
+   * its payload may be checked again: during a rolling deployment, the previous owner may have had
+   * a shorter allow-list, or a version without one.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
@@ -166,7 +170,10 @@ public final class HeldEvents {
     }
   }
 
-  /** Reads skip the events that have waited, so without the rescan a new one would come first. */
+  /**
+   * Lets aggregates continue whose held events are gone. Reads skip the events that have waited, so
+   * without the rescan a new event would be sent ahead of them.
+   */
   private void resumeAggregates() {
     session.rescan();
     retries.retain(held::containsKey);
@@ -179,8 +186,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Those that are to be sent again or probed now: if later events wait, each when its turn has
-   * come.
+   * Returns the held events that are to be sent again or probed now. If later events wait, an event
+   * is due only after the earlier ones of its aggregate.
    */
   List<Event> due(InFlight inFlight, Outages outages) {
     Predicate<Event> hasTurn =
@@ -196,13 +203,16 @@ public final class HeldEvents {
     return Stream.concat(retrying.limit(MAX_RETRIES), parked.stream()).toList();
   }
 
-  /** Whether it is parked, which it stays during an automatic retry. */
+  /** Whether the event is parked. It stays parked during an automatic retry. */
   boolean isParked(Event event) {
     HeldEvent one = held.get(event);
     return one != null && one.state == State.PARKED;
   }
 
-  /** Probes those of the due rows that are parked and have not passed, and returns the others. */
+  /**
+   * Starts a probe for each due row that is parked and has not passed one, and returns the other
+   * rows.
+   */
   List<EventRow> probeParked(
       List<EventRow> due, Function<EventRow, CompletableFuture<Boolean>> probe) {
     List<EventRow> others = new ArrayList<>();
@@ -216,14 +226,18 @@ public final class HeldEvents {
     return others;
   }
 
-  /** Counts an attempt for each of these, and returns those that have one left. */
+  /**
+   * Counts an attempt for each row, and returns the rows to send. Parks those that have no attempt
+   * left.
+   */
   List<EventRow> beginAttempts(List<EventRow> rows) throws StoreException {
     List<EventRow> begun = new ArrayList<>();
     for (EventRow row : rows) {
       HeldEvent one = held.get(row.event());
       if (one == null) {
         continue;
-      } else if (one.state == State.PARKED) { // such a retry is counted when it fails
+      } else if (one.state == State.PARKED) {
+        // The automatic retry of a parked event is counted only when it fails.
         retries.postpone(one.event);
         begun.add(row);
         continue;
@@ -239,7 +253,10 @@ public final class HeldEvents {
     return begun;
   }
 
-  /** The event is sent; if it is held, nothing is done with it until its outcome is known. */
+  /**
+   * Records that an event was sent. If it is held, nothing is done with it until its outcome is
+   * known.
+   */
   void sent(Event event) {
     HeldEvent one = held.get(event);
     if (one != null) {
@@ -247,7 +264,7 @@ public final class HeldEvents {
     }
   }
 
-  /** The event was withdrawn before it was sent. */
+  /** Records that an event was withdrawn before it was sent. */
   void withdrawn(Event event) {
     HeldEvent one = held.get(event);
     if (one != null) {
@@ -255,7 +272,7 @@ public final class HeldEvents {
     }
   }
 
-  /** An outage has prevented the event's attempt, which therefore does not count. */
+  /** Takes back an event's attempt, which does not count because an outage prevented it. */
   void interrupted(Event event) throws StoreException {
     HeldEvent one = held.get(event);
     withdrawn(event);
@@ -265,7 +282,10 @@ public final class HeldEvents {
     }
   }
 
-  /** An attempt has failed for this event, and not for its whole topic. */
+  /**
+   * Schedules a retry or parks the event, after a failure that concerns this event and not its
+   * whole topic.
+   */
   void refused(Event event, String reason, String details, Consequence consequence)
       throws StoreException {
     HeldEvent one = heldOrNew(event, 1, State.RETRYING);
@@ -298,12 +318,15 @@ public final class HeldEvents {
     return one;
   }
 
-  /** A retry cannot succeed, so the event is parked at once. */
+  /** Parks an invalid event at once, because a retry cannot succeed. */
   void invalid(Event event, String reason, String details) throws StoreException {
     park(heldOrNew(event, 0, State.PARKED), reason, details);
   }
 
-  /** The reason is short, so that operators can choose by it; the log has the rest. */
+  /**
+   * Parks an event and logs it. The stored reason is short, so that operators can select events by
+   * it. The details are only in the log.
+   */
   private void park(HeldEvent one, String reason, String details) throws StoreException {
     one.park(reason, maxAttempts);
     save(one, reason);
@@ -325,7 +348,10 @@ public final class HeldEvents {
     session.park(new Parked(one.event, one.attempts, one.state), reason);
   }
 
-  /** These are published, so the events that have waited for them continue. */
+  /**
+   * Unparks the held events among these published ones, so that the events that have waited for
+   * them continue.
+   */
   void published(List<Event> events) throws StoreException {
     if (held.isEmpty()) {
       return;

@@ -26,7 +26,7 @@ final class InFlight {
     return events.contains(event);
   }
 
-  /** Whether it has an earlier event of the same aggregate. */
+  /** Whether an earlier event of the same aggregate is in flight. */
   boolean hasEarlier(Event event) {
     return events.headSet(event, false).stream()
         .anyMatch(

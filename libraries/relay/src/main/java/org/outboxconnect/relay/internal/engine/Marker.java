@@ -24,10 +24,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class Marker implements AutoCloseable {
 
-  /** With fewer events, the overlap saves less than its additional commit costs. */
+  /**
+   * The minimum number of events to mark in the background. With fewer, the overlap saves less than
+   * its additional commit costs.
+   */
   public static final int BACKGROUND_MIN_EVENTS = 500;
 
-  /** The session marks one in this many itself, which keeps both connections equally busy. */
+  /** The session marks one event in this many itself, which keeps both connections equally busy. */
   private static final int SESSION_SHARE = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(Marker.class);
@@ -90,8 +93,9 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Commits synchronously in the session. The events may be marked later, but only if the unmarked
-   * ones, which a crash would send again, stay within the limit.
+   * Commits synchronously in the session, and marks the acknowledged events. They may be marked in
+   * the background, but only if the unmarked events, which a crash would send again, stay within
+   * the in-flight limit.
    *
    * @param nextEvents how many events are about to be sent
    */
@@ -115,15 +119,19 @@ public final class Marker implements AutoCloseable {
     inFlight.remove(own);
   }
 
-  /** Whether so few events wait, and are about to be sent, that marking can follow the send. */
+  /**
+   * Whether marking can follow the send. It can if few events wait to be marked, and the next ones
+   * stay within the in-flight limit.
+   */
   boolean canFollow(int nextEvents) {
     return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
   }
 
   /**
-   * Lets events that follow each other closely share a commit, which would delay the next one. What
-   * is left is marked after a later read. Nothing waits while an event is held, whose mark would
-   * release others.
+   * Marks the acknowledged events, unless it has just done so. Events that follow each other
+   * closely thus share a commit, because each commit delays the next event. The rest is marked
+   * after a later read. While an event is held, marking is never deferred, because its mark would
+   * release other events.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {
@@ -158,7 +166,10 @@ public final class Marker implements AutoCloseable {
     inBackground = List.of();
   }
 
-  /** If the session ends before the events are marked, held ones are sent again like any other. */
+  /**
+   * Takes the acknowledged events for marking, and unparks the held ones among them. If the session
+   * ends before they are marked, those are sent again like any other event.
+   */
   private List<Event> take() throws StoreException {
     List<Event> events = acknowledged;
     held.published(events);

@@ -11,10 +11,8 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.SendTimes;
 
 /**
- * A valid event, with everything that its record consists of.
- *
- * @param payload as it is stored, which the format decodes
- * @param original has the key and the first headers, if a Kafka producer has written the event
+ * @param payload the payload as it is stored, which the format decodes
+ * @param original the key and the first headers, if a Kafka producer has written the event
  * @param timestampExpiry see {@link SendTimes#expiry}
  */
 public record Message(
@@ -35,18 +33,19 @@ public record Message(
     return original == null ? aggregateId.getBytes(StandardCharsets.UTF_8) : original.keyBytes();
   }
 
-  /** Null lets the producer choose it. */
+  /** The record's partition; null lets the producer choose it. */
   public @Nullable Integer partition() {
     return original == null ? null : original.partition();
   }
 
-  /** Null stands for the time of sending. */
+  /** The record's timestamp; null stands for the time of sending. */
   public @Nullable Long timestamp() {
     return original == null ? null : SendTimes.timestamp(original, timestampExpiry);
   }
 
   /**
-   * Passes the relay's headers in order. The last of an event is {@code id}, as with EventRouter.
+   * Passes the relay's headers to the action, in order. The last header of an event is {@code id},
+   * as with EventRouter.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {
@@ -63,7 +62,7 @@ public record Message(
         HeaderNames.ID, Objects.requireNonNullElse(headers.adoptedId(), receipt.event().id()));
   }
 
-  /** Without content. */
+  /** Identifies the event, without revealing its content. */
   @Override
   public String toString() {
     return receipt.event().toString();

@@ -22,7 +22,7 @@ public final class Messages {
   private final SendTimes sendTimes;
   private final Outcomes outcomes;
 
-  /** The messages report to these outcomes. */
+  /** Creates a converter whose messages report their results to {@code outcomes}. */
   public Messages(RelaySettings settings, Outcomes outcomes) {
     this.rules = settings.rules();
     this.selection = settings.headers();

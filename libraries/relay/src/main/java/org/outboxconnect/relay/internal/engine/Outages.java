@@ -28,7 +28,7 @@ final class Outages {
   private static final Logger LOG = LoggerFactory.getLogger(Outages.class);
   private static final int MAX_BACKOFF_SECONDS = 8;
 
-  /** Of one aggregate type. */
+  /** An outage of a topic or a partition, for the events of one aggregate type. */
   private final class Outage {
     final @Nullable String type;
     final String topic;
@@ -57,7 +57,10 @@ final class Outages {
     }
   }
 
-  /** The outages of one type have the same partition count, so they never overlap. */
+  /**
+   * The outages by aggregate type. Those of one type have the same partition count, so they never
+   * overlap.
+   */
   private final Map<@Nullable String, List<Outage>> byType = new HashMap<>();
 
   private final StoreSession session;
@@ -83,7 +86,7 @@ final class Outages {
       if (!event.equals(known.probe)) {
         return;
       }
-      ofType.clear(); // the probe shows that only its partition is left
+      ofType.clear(); // the probe shows that only its own partition is still unavailable
       session.rescan();
     } else if (!ofType.isEmpty() && ofType.get(0).partition.count() != partition.count()) {
       ofType.clear();
@@ -100,10 +103,10 @@ final class Outages {
   /**
    * The probes to read again now. For an outage that has none, the next query finds one.
    *
-   * <p>Send them in this order, in which they take turns. A refusal withdraws the probes behind it,
-   * so a topic that stays unavailable would otherwise keep the others suspended.
+   * <p>Send them in the returned order, which lets the outages take turns. A refusal withdraws the
+   * probes behind it, so a topic that stays unavailable would otherwise keep the others suspended.
    *
-   * @param isParked such a probe has its own schedule
+   * @param isParked tells whether a probe is parked, in which case it has its own schedule
    */
   List<Event> dueProbes(Predicate<Event> isParked) {
     List<Event> due = new ArrayList<>();
@@ -114,7 +117,8 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        outage.repeatsProbe = false; // unless it is sent: another relay may have published it
+        // Sending it sets this again. If it is not sent, another relay may have published it.
+        outage.repeatsProbe = false;
         due.add(probe);
       } else {
         outage.repeatsProbe = false;
@@ -126,19 +130,22 @@ final class Outages {
     return due;
   }
 
-  /** These due probes were not read. They stay due, because replacing them takes a rescan. */
+  /** Keeps the probes due that a query did not read, because replacing them takes a rescan. */
   void keepProbes(List<Event> unread) {
     all()
         .filter(outage -> outage.probe != null && unread.contains(outage.probe))
         .forEach(outage -> outage.repeatsProbe = true);
   }
 
-  /** The events that a query has to treat as known. */
+  /** The current probes, which a query has to treat as known events. */
   List<Event> probes() {
     return all().flatMap(outage -> Stream.ofNullable(outage.probe)).toList();
   }
 
-  /** For when the probes may belong to another relay's buckets. */
+  /**
+   * Makes each outage find a new probe. Call it when the current probes may belong to another
+   * relay's buckets.
+   */
   void replaceProbes() {
     all().forEach(outage -> outage.repeatsProbe = false);
   }

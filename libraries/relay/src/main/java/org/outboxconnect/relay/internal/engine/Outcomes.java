@@ -18,7 +18,7 @@ public final class Outcomes {
   public record Receipt(Event event, String topic, Outcomes outcomes) {
 
     /**
-     * Call it once, on any thread.
+     * Reports the message's outcome. Call it once, on any thread.
      *
      * @param refusal null if Kafka has acknowledged the message
      */
@@ -31,7 +31,7 @@ public final class Outcomes {
 
   private final BlockingQueue<Outcome> queue = new LinkedBlockingQueue<>();
 
-  /** The acknowledged events up to the first refusal, which stays in the queue. */
+  /** Takes the acknowledged events up to the first refusal, which stays in the queue. */
   List<Event> takeUntilRefusal() {
     List<Event> taken = new ArrayList<>();
     for (Outcome next = queue.peek(); next != null && next.refusal() == null; next = queue.peek()) {
@@ -40,7 +40,7 @@ public final class Outcomes {
     return taken;
   }
 
-  /** All that have arrived, after waiting for the first. */
+  /** Takes all outcomes that have arrived, after waiting up to {@code maxMillis} for the first. */
   List<Outcome> take(long maxMillis) throws InterruptedException {
     List<Outcome> taken = new ArrayList<>();
     Outcome first = maxMillis > 0 ? queue.poll(maxMillis, TimeUnit.MILLISECONDS) : queue.poll();

@@ -1,6 +1,6 @@
 package org.outboxconnect.relay.internal.engine;
 
-/** When to poll next: soon while events arrive, and less often while none do. */
+/** Decides when to poll next: soon while events arrive, and less often while none do. */
 final class Pace {
 
   private final long minMillis;
@@ -17,7 +17,7 @@ final class Pace {
     this.intervalMillis = minMillis;
   }
 
-  /** 0 if a poll is due. */
+  /** The time until the next poll; 0 if it is due. */
   long remainingMillis() {
     return Math.max(0, (nextNanos - time.nanos() + 999_999) / 1_000_000);
   }

@@ -8,30 +8,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Decides when a relay sends an event again that is parked for a failure in an SMT or a converter.
+ * Decides when a relay retries an event that is parked for a failure in an SMT or a converter.
  *
  * <p>A real retry that fails can stop or block the task. So the event is first <i>probed</i>, on
  * another thread and as often as necessary, and is sent only when it has passed. A probe can be
- * wrong, and one that is impossible counts as passed, so the real retries are limited. For one
- * thread.
+ * wrong, and one that is impossible counts as passed, so the real retries are limited. Not
+ * thread-safe.
  *
  * @param <K> identifies an event
  */
 public final class ParkedRetries<K> {
 
   /**
-   * Before each real retry. After a fault of up to a minute, the first or the second succeeds
-   * within another minute.
+   * The delay before each real retry. After a fault of up to a minute, the first or the second
+   * retry succeeds within another minute.
    */
   private static final List<Integer> DELAY_SECONDS = List.of(15, 45, 300);
 
-  /** After these have failed, the event waits for an operator. */
+  /**
+   * The maximum number of real retries. After these have failed, the event waits for an operator.
+   */
   public static final int MAX_RETRIES = DELAY_SECONDS.size();
 
   private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** Each running probe keeps its event in memory. */
+  /** The maximum number of running probes. Each keeps its event in memory. */
   private static final int MAX_PROBES = 32;
 
   private sealed interface State {}
@@ -47,7 +49,7 @@ public final class ParkedRetries<K> {
   private final Map<K, Entry> entries = new LinkedHashMap<>();
   private final Ticker ticker;
 
-  /** Begins without events. */
+  /** Creates an empty schedule. */
   public ParkedRetries(Ticker ticker) {
     this.ticker = ticker;
   }
@@ -61,12 +63,12 @@ public final class ParkedRetries<K> {
     }
   }
 
-  /** Forgets an event. */
+  /** Removes an event from the schedule. */
   public void remove(K event) {
     entries.remove(event);
   }
 
-  /** Forgets all other events. */
+  /** Removes the events that are no longer parked from the schedule. */
   public void retain(Predicate<K> isParked) {
     entries.keySet().removeIf(isParked.negate());
   }
@@ -85,9 +87,10 @@ public final class ParkedRetries<K> {
   }
 
   /**
-   * The events to send if they {@link #hasPassed have passed}, and otherwise to probe.
+   * Returns the due events. The caller sends those that {@link #hasPassed have passed} a probe, and
+   * probes the others.
    *
-   * @param isReady false for one that has to wait for something else
+   * @param isReady false for an event that has to wait for something else
    */
   public List<K> due(Predicate<K> isReady) {
     if (entries.isEmpty()) {
@@ -106,13 +109,13 @@ public final class ParkedRetries<K> {
         || (state instanceof Waiting waiting && ticker.nanos() - waiting.untilNanos >= 0);
   }
 
-  /** Whether its last probe has passed, and it has not been sent since. */
+  /** Whether the event has passed its last probe, and has not been sent since. */
   public boolean hasPassed(K event) {
     Entry entry = entries.get(event);
     return entry != null && entry.state instanceof Passed;
   }
 
-  /** Notes a probe that has begun. */
+  /** Records that a probe of the event has begun. */
   public void probing(K event, CompletableFuture<Boolean> passes) {
     entries.computeIfPresent(
         event, (same, entry) -> new Entry(entry.sinceNanos, new Probing(passes)));
@@ -123,7 +126,10 @@ public final class ParkedRetries<K> {
     entries.computeIfPresent(event, (same, entry) -> backedOff(entry));
   }
 
-  /** An event resumes at most half as long after a fault as that has lasted. */
+  /**
+   * Makes an entry wait for half as long as it has existed, within the backoff's limits. So the
+   * delay after a fault is at most half the fault's duration.
+   */
   private Entry backedOff(Entry entry) {
     long now = ticker.nanos();
     long backoff = Math.max(MIN_BACKOFF_NANOS, (now - entry.sinceNanos) / 2);

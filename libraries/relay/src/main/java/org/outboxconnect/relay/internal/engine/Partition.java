@@ -21,7 +21,7 @@ public record Partition(int index, int count) {
         count);
   }
 
-  /** The same for the bytes of a key. */
+  /** The index of the partition that the default partitioner chooses for the bytes of a key. */
   public static int indexOf(byte[] key, int count) {
     return (murmur2(key) & Integer.MAX_VALUE) % count;
   }
@@ -44,12 +44,12 @@ public record Partition(int index, int count) {
     return hash ^ (hash >>> 15);
   }
 
-  /** Whether the key belongs to it. */
+  /** Whether the key belongs to this partition. */
   public boolean contains(@Nullable String key) {
     return equals(of(key, count));
   }
 
-  /** For messages, such as {@code partition 2 of topic [orders]}. */
+  /** Names the partition for messages, such as {@code partition 2 of topic [orders]}. */
   public String describe(String topic) {
     return (count == 1 ? "" : "partition %d of ".formatted(index)) + "topic [%s]".formatted(topic);
   }

@@ -18,10 +18,12 @@ import org.outboxconnect.contract.internal.Causes;
  */
 public final class Refusal {
 
-  /** The record was not at fault, and may be sent again at once. */
+  /** The refusal of a record that was not at fault, and may be sent again at once. */
   public static final Refusal CANCELLED = new Refusal(false);
 
-  /** The reason of an event whose exception in an SMT or a converter is not known. */
+  /**
+   * The stored reason of an event that failed in an SMT or a converter with an unknown exception.
+   */
   public static final String UNKNOWN_IN_CHAIN = "chain-failure";
 
   private static final List<Class<?>> ERRORS_OF_RECORD =
@@ -35,11 +37,11 @@ public final class Refusal {
 
   /** What the engine does with the event. */
   public enum Consequence {
-    /** It waits with all others of its topic or partition. */
+    /** The event waits with all others of its topic or partition. */
     SUSPEND_TOPIC,
-    /** It is sent again, however often, because nothing shows that it is at fault. */
+    /** The event is retried without limit, because nothing shows that it is at fault. */
     RETRY,
-    /** It is sent again, and parked after its last attempt. */
+    /** The event is retried, and parked after its last attempt. */
     COUNT_ATTEMPT,
     PARK
   }
@@ -51,9 +53,9 @@ public final class Refusal {
   private Partition partition = Partition.ALL;
 
   /**
-   * Creates it without an error.
+   * Creates a refusal whose error is not known yet.
    *
-   * @param isOutageByDefault the verdict as long as the producer's error is unknown
+   * @param isOutageByDefault whether it counts as an outage while the producer's error is unknown
    */
   public Refusal(boolean isOutageByDefault) {
     this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null, false);
@@ -65,17 +67,22 @@ public final class Refusal {
     this.isInChain = isInChain;
   }
 
-  /** Creates it for the exception of an SMT or a converter, by its name. */
+  /** Creates a refusal for an exception in an SMT or a converter, given the exception's name. */
   public static Refusal inChain(String cause, Consequence consequence) {
     return new Refusal(consequence, cause, true);
   }
 
-  /** Creates it for a record that is not sent, because of what Kafka says about its topic. */
+  /**
+   * Creates a refusal for a record that is not sent, because of what Kafka reports about its topic.
+   */
   public static Refusal ofTopic(String cause) {
     return new Refusal(Consequence.SUSPEND_TOPIC, cause, false);
   }
 
-  /** The same if what Kafka says concerns only one partition. */
+  /**
+   * Creates a refusal for a record that is not sent, because of what Kafka reports about its
+   * partition.
+   */
   public static Refusal ofPartition(String cause, Partition partition) {
     Refusal refusal = ofTopic(cause);
     refusal.partition = partition;
@@ -93,14 +100,14 @@ public final class Refusal {
             && ERRORS_OF_RECORD.stream().noneMatch(type -> type.getSimpleName().equals(reason)));
   }
 
-  /** Creates it with the producer's error, if that is known. */
+  /** Creates a refusal with the producer's error, if that is known. */
   public static Refusal of(@Nullable Exception error) {
     Refusal refusal = new Refusal(false);
     refusal.error = error;
     return refusal;
   }
 
-  /** Creates it for an error that says nothing about the topic's other partitions. */
+  /** Creates a refusal for an error that implies nothing about the topic's other partitions. */
   public static Refusal of(Exception error, Partition partition) {
     Refusal refusal = of(error);
     refusal.partition = partition;
@@ -149,7 +156,10 @@ public final class Refusal {
     return error != null;
   }
 
-  /** For messages. Only the error's class, because a broker's validator can quote the record. */
+  /**
+   * Describes the cause for messages. It names only the error's class, because a broker's validator
+   * can quote the record.
+   */
   public String cause() {
     Exception known = error;
     return known == null

@@ -68,13 +68,16 @@ public class RelaySettings extends AbstractConfig {
   private static final String PARKING = "Parking";
   private static final String WAIT = "wait";
 
-  /** With twice the record's limit, it leaves room for Base64 and for headers that are not sent. */
+  /**
+   * Added to twice the record's size limit to give the limit of a stored event. That leaves room
+   * for Base64 and for headers that are not sent.
+   */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
 
-  /** Reserved, because the guard of the CDC relay may use it. */
+  /** A topic name that no event may have, because the guard of the CDC relay may use it. */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
-  /** Adds the keys to those of a host. */
+  /** Adds the engine's keys to a host's definition. */
   public static ConfigDef addTo(ConfigDef host) {
     return SendTimes.addTo(HeaderSelection.addTo(RuleSettings.addTo(parkingIn(readingIn(host)))));
   }
@@ -195,7 +198,7 @@ public class RelaySettings extends AbstractConfig {
     return getString(TABLE_CONFIG);
   }
 
-  /** What the store needs to know. */
+  /** Returns the settings that concern the store. */
   public StoreSettings forStore(long maxBatchBytes) {
     return new StoreSettings(
         table(),
@@ -229,7 +232,7 @@ public class RelaySettings extends AbstractConfig {
     return getInt(BATCH_CONFIG);
   }
 
-  /** Events that may wait for their acknowledgement. */
+  /** The maximum number of events that may await their acknowledgement. */
   int maxInFlight() {
     return Math.multiplyExact(batchSize(), getInt(BATCHES_CONFIG));
   }
@@ -257,7 +260,7 @@ public class RelaySettings extends AbstractConfig {
   }
 
   /**
-   * What an event must have to be sent.
+   * The rules that an event must satisfy to be sent.
    *
    * @throws ConfigException if no topic can be named after a listed type
    */

@@ -9,7 +9,7 @@ import org.outboxconnect.relay.store.Event;
 /** How a host passes messages to Kafka. Only the engine's thread calls it. */
 public interface Sender {
 
-  /** Returns whether messages can be sent now, after waiting for that. */
+  /** Waits up to {@code maxMillis} until messages can be sent, and returns whether they can. */
   boolean awaitReady(long maxMillis) throws InterruptedException;
 
   /** Whether messages that were added have yet to be sent. */
@@ -28,12 +28,18 @@ public interface Sender {
     return List.of();
   }
 
-  /** False if the host would publish a binary payload or a tombstone as its stored text. */
+  /**
+   * Whether the host can publish binary payloads and tombstones. False if it would publish their
+   * stored text instead.
+   */
   default boolean carriesBytes() {
     return true;
   }
 
-  /** False skips the test event of outboxctl, which the sender then reports. */
+  /**
+   * Whether to send this test event of outboxctl. If not, the engine skips the event, and the
+   * sender reports that.
+   */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;
   }

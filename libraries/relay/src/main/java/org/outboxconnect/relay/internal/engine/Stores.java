@@ -23,7 +23,7 @@ public final class Stores {
   private Stores() {}
 
   /**
-   * Does not connect.
+   * Creates the store for a URL, without connecting.
    *
    * @throws IllegalArgumentException if the URL is invalid, or has no store or driver
    */
@@ -51,7 +51,10 @@ public final class Stores {
             .formatted(HINT));
   }
 
-  /** The store is chosen when it is first opened, because that may take a connection. */
+  /**
+   * Creates the store for a data source. The provider is chosen when the store is first opened,
+   * because choosing may need a connection.
+   */
   public static OutboxStore forDataSource(
       DataSource dataSource, String instance, StoreSettings settings) {
     return new Deferred(dataSource, instance, settings);

@@ -1,12 +1,12 @@
 package org.outboxconnect.relay.internal.engine;
 
-/** A relay's time, which a test can simulate. */
+/** A relay's clock, which a test can simulate. */
 public interface Ticker {
   Ticker SYSTEM = System::nanoTime;
 
   long nanos();
 
-  /** The time of day, for what another process compares with its own. */
+  /** The wall-clock time, for values that another process compares with its own clock. */
   default long epochMillis() {
     return System.currentTimeMillis();
   }

@@ -5,12 +5,15 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-/** Whether an embedded relay reaches Kafka, and which cluster it is. One thread uses it. */
+/** Tracks whether an embedded relay reaches Kafka, and which cluster it is. One thread uses it. */
 final class Cluster implements AutoCloseable {
 
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Two probes in a row have failed by then. */
+  /**
+   * How long Kafka may be silent before it counts as unreachable. Two probes in a row have failed
+   * by then.
+   */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   private final ProducerSettings settings;
@@ -29,7 +32,10 @@ final class Cluster implements AutoCloseable {
     return admin;
   }
 
-  /** Null until Kafka has answered. The brokers' address can move to another cluster. */
+  /**
+   * The cluster's ID; null until Kafka has answered. It can change, because the brokers' address
+   * can move to another cluster.
+   */
   @Nullable String id() {
     return id;
   }
@@ -45,7 +51,7 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Thread-safe. */
+  /** Records that Kafka has answered. Thread-safe. */
   void answered() {
     hasAnswered = true;
   }
@@ -80,7 +86,10 @@ final class Cluster implements AutoCloseable {
     return clusterId;
   }
 
-  /** The old client would go on retrying and logging, or its thread may have died. */
+  /**
+   * Replaces the admin client. The old one would go on retrying and logging, or its thread may have
+   * died.
+   */
   void replaceAdmin() {
     admin.close();
     admin = settings.newAdmin();

@@ -24,19 +24,20 @@ final class FailingTopics {
 
   private final Map<Outage, String> causes = new ConcurrentHashMap<>();
 
-  /** The refusal is null for an acknowledgement. */
+  /** Records the outcome of a message. The refusal is null for an acknowledgement. */
   void note(Receipt receipt, @Nullable Refusal refusal) {
     if (refusal != null && refusal.isOutage()) {
       Outage current =
           new Outage(receipt.event().aggregateType(), receipt.topic(), refusal.partition());
-      causes.put(current, refusal.cause()); // first, so that the outage never seems to have ended
+      // add first, so that the outage never seems to have ended
+      causes.put(current, refusal.cause());
       causes.keySet().removeIf(outage -> outage.concerns(receipt) && !outage.equals(current));
     } else if (refusal == null && !causes.isEmpty()) {
       causes.keySet().removeIf(outage -> outage.concerns(receipt));
     }
   }
 
-  /** Whether the message goes to one of them, and so is a probe. */
+  /** Whether the message goes to a failing topic or partition, and so is a probe. */
   boolean contains(Receipt receipt) {
     return !causes.isEmpty()
         && causes.keySet().stream().anyMatch(outage -> outage.concerns(receipt));

@@ -44,7 +44,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Clients up to 4.1 split and retry a batch without end if it exceeds the topic's limit. */
+  /**
+   * The number of batch splits between two checks above which batches are made smaller. Clients up
+   * to 4.1 split and retry a batch without end if it exceeds the topic's limit.
+   */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
   private final ProducerSettings settings;
@@ -89,7 +92,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
   }
 
-  /** Returns whether Kafka has accepted this login. It tries for up to 10 seconds. */
+  /**
+   * Connects if necessary, for up to 10 seconds, and returns whether Kafka has accepted the login.
+   */
   public boolean connect() throws InterruptedException {
     if (!hasConnected) {
       try {
@@ -109,13 +114,16 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return settings.refresh();
   }
 
-  /** Disconnects all clients that have the old ones. */
+  /** Disconnects all clients that have the old settings. */
   public void useNewSettings() {
     disconnect();
     cluster.replaceAdmin();
   }
 
-  /** A misspelt name shows nowhere else, because the sends to the real topic still arrive. */
+  /**
+   * Warns about each listed topic that is missing or may not be written to. A misspelled name shows
+   * nowhere else, because the sends to the real topic still arrive.
+   */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
     literals.removeIf(entry -> !Topics.isLegal(entry));
@@ -148,7 +156,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     existingTopics.clear();
   }
 
-  /** Null while it is disconnected, so that no other relay leaves its events to this one. */
+  /**
+   * The cluster's ID. It is null while this sender is disconnected, so that no other relay leaves
+   * its events to this one.
+   */
   @Override
   public @Nullable String cluster() {
     return hasConnected ? cluster.id() : null;
@@ -219,13 +230,16 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
   }
 
-  /** Its events without an outcome would stay in flight, and later ones would overtake them. */
+  /**
+   * Disconnects, and returns the exception that ends the session. Otherwise the events without an
+   * outcome would stay in flight, and later ones would arrive before them.
+   */
   private IllegalStateException abandonSession() {
     disconnect();
     return new IllegalStateException("Kafka's producer has stopped reporting outcomes");
   }
 
-  /** Abandons what is in flight. */
+  /** Closes the producer, and abandons what is in flight. */
   public void closeProducer() {
     if (producer != null) {
       producer.close();
@@ -265,7 +279,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return events;
   }
 
-  /** Sends the queued messages that fit the window. Call it after a poll that found it ready. */
+  /**
+   * Sends the queued messages that fit the window. Call it after a poll that found the sender
+   * ready.
+   */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
     Map<String, Integer> partitions = new HashMap<>();
@@ -296,12 +313,15 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
   }
 
-  /** A send would let the broker create it with its defaults. */
+  /**
+   * Creates the topic if it is missing. A send would let the broker create it with the broker's
+   * defaults.
+   */
   private void createIfMissing(String topic) throws ExecutionException, InterruptedException {
     if (!existingTopics.contains(topic)) {
       try {
         cluster.admin().createIfMissing(newTopic.apply(topic));
-      } catch (KafkaException e) { // a plain one would count as a cancellation
+      } catch (KafkaException e) { // a plain KafkaException would count as a cancellation
         throw new IllegalStateException(e);
       }
       existingTopics.add(topic);
@@ -313,7 +333,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     if (refusal == null) {
       cluster.answered();
     } else if (refusal.isOutage()) {
-      existingTopics.remove(receipt.topic()); // it may have been deleted
+      existingTopics.remove(receipt.topic()); // the topic may have been deleted
       hasRefused = true;
     }
   }

@@ -27,7 +27,7 @@ import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * A producer that never lets an event overtake a failed one of its aggregate.
+ * A producer that never lets an event arrive ahead of a failed one of its aggregate.
  *
  * <p>A Kafka producer continues after a refusal or an expiry. This one cancels the aggregate's
  * later messages instead. If one of them is already in Kafka's buffer, the only way is to close the
@@ -35,10 +35,13 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  */
 final class OrderedProducer {
 
-  /** An estimate of a record's key and headers. */
+  /** The estimated size of a record's key and headers. */
   private static final int OVERHEAD_BYTES = 256;
 
-  /** Longer than the delivery timeout, within which a working producer settles each message. */
+  /**
+   * How long the producer may report no outcome before it counts as silent. This is longer than the
+   * delivery timeout, within which a working producer settles each message.
+   */
   private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
 
   private static final int ANY_PARTITION = -1;
@@ -50,7 +53,10 @@ final class OrderedProducer {
    */
   private record Sent(
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
-    /** What has to wait if it fails. The engine knows only aggregate IDs. */
+    /**
+     * The part of the topic that has to wait if this message fails. It is the whole topic unless
+     * the aggregate ID determines the partition, because the engine knows only aggregate IDs.
+     */
     Partition partition() {
       return ownIndex == null
           ? Partition.of(receipt.event().aggregateId(), partitions)
@@ -84,7 +90,7 @@ final class OrderedProducer {
     this.onOutcome = onOutcome;
   }
 
-  /** Whether it cancels every message, and has to be replaced. */
+  /** Whether this producer cancels every message, and has to be replaced. */
   synchronized boolean isBroken() {
     return isBroken;
   }
@@ -94,7 +100,10 @@ final class OrderedProducer {
     return owesOutcomes() && System.nanoTime() - progressNanos > MAX_SILENCE_NANOS;
   }
 
-  /** After {@link #close}, these outcomes never arrive, because Kafka's thread had died. */
+  /**
+   * Whether any sent message still lacks its outcome. If one does after {@link #close}, Kafka's
+   * thread had died, and the outcome never arrives.
+   */
   synchronized boolean owesOutcomes() {
     return !unsettled.isEmpty();
   }
@@ -103,7 +112,11 @@ final class OrderedProducer {
     return window.hasRoom();
   }
 
-  /** The caller then takes all outcomes, and holds back the aggregates that have failed. */
+  /**
+   * Waits for room in the window, and returns whether messages can be sent. It also stops
+   * cancelling the messages of failed aggregates, so the caller must then take all outcomes, and
+   * hold those aggregates back.
+   */
   synchronized boolean awaitRoom(long maxMillis) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
     while (!window.hasRoom() && end - System.nanoTime() > 0) {
@@ -113,7 +126,10 @@ final class OrderedProducer {
     return !isBroken && window.hasRoom();
   }
 
-  /** It blocks, and throws, as a send to that topic would. */
+  /**
+   * Returns the number of partitions of a topic. It blocks, and throws, as a send to that topic
+   * would.
+   */
   int partitionsOf(String topic) {
     return producer.partitionsFor(topic).size();
   }
@@ -143,7 +159,7 @@ final class OrderedProducer {
               new ProducerRecord<>(
                   message.topic(), message.partition(), message.timestamp(), key, message),
               (metadata, error) -> complete(sent, error, false));
-    } catch (KafkaException | IllegalStateException e) { // closed, or unusable after an error
+    } catch (KafkaException | IllegalStateException e) { // the producer is closed, or unusable
       complete(sent, e, true);
     }
   }
@@ -168,7 +184,7 @@ final class OrderedProducer {
     }
   }
 
-  /** Returns false if it has cancelled the message. */
+  /** Registers a message as in flight. Returns false if it has cancelled the message instead. */
   private synchronized boolean begin(Sent sent) {
     if (isBroken || failedAggregates.contains(sent.aggregate)) {
       sent.receipt.settle(Refusal.CANCELLED);
@@ -189,7 +205,8 @@ final class OrderedProducer {
     synchronized (this) {
       boolean isLast = lastOfAggregate.remove(sent.aggregate, sent);
       Refusal refusal = error == null ? null : refusalOf(sent, error, isFatal);
-      // A producer's records keep their order across keys, too. A probe has no successor.
+      // Records that the application wrote through a Kafka producer keep their order across keys
+      // too, so an outage must cancel the later ones. A probe has no successor.
       boolean isOvertaken =
           refusal != null
               && refusal != Refusal.CANCELLED
@@ -207,7 +224,8 @@ final class OrderedProducer {
       sent.receipt.settle(refusal);
       unsettled.remove(sent);
       window.settled(sent.size, error == null);
-      if (!Thread.currentThread().equals(sendingThread)) { // so Kafka's thread is alive
+      if (!Thread.currentThread().equals(sendingThread)) {
+        // a callback proves that Kafka's thread is alive
         progressNanos = System.nanoTime();
       }
       notifyAll();
@@ -231,8 +249,9 @@ final class OrderedProducer {
   }
 
   /**
-   * Closes it if messages wait for a partition without a leader, and refuses those. They would
-   * otherwise fill the window until they expire. Probes stay.
+   * Closes the producer if messages wait for a partition without a leader, and refuses those
+   * messages. They would otherwise fill the window until they expire. Waiting probes do not cause
+   * this.
    */
   void abandonLeaderless() {
     List<Sent> waiting;
@@ -255,7 +274,10 @@ final class OrderedProducer {
     }
   }
 
-  /** The producer keeps this current while it has records for such a partition. */
+  /**
+   * Returns the topic's partitions that have no leader. The producer keeps this metadata current
+   * while it has records for such a partition.
+   */
   private Set<Integer> leaderlessOf(String topic) {
     try {
       return producer.partitionsFor(topic).stream()
@@ -276,7 +298,10 @@ final class OrderedProducer {
         .sum();
   }
 
-  /** Unless a callback calls it, no outcome arrives after it returns. */
+  /**
+   * Closes the producer at once. No outcome arrives after it returns, unless it is called from a
+   * callback.
+   */
   void close() {
     synchronized (this) {
       isBroken = true;
@@ -284,9 +309,9 @@ final class OrderedProducer {
     try {
       producer.close(Duration.ZERO);
     } catch (InterruptException e) {
-      throw e; // its thread may still be sending
+      throw e; // the producer's thread may still be sending
     } catch (KafkaException logged) {
-      // Its thread has ended. What failed is a later step, such as closing its metrics.
+      // The producer's thread has ended. What failed is a later step, such as closing its metrics.
     }
   }
 }

@@ -18,7 +18,10 @@ import org.outboxconnect.relay.internal.engine.Message;
 /** An application's producer settings, with those replaced that the guarantees depend on. */
 public final class ProducerSettings {
 
-  /** They would change records or their partitions, or put them into transactions. */
+  /**
+   * Matches the keys of the settings that are dropped. They would change records or their
+   * partitions, or put them into transactions.
+   */
   private static final String DROPPED =
       "(key|value)\\.serializer.*|partitioner\\..*|transaction.*|interceptor\\.classes";
 
@@ -54,7 +57,7 @@ public final class ProducerSettings {
     maxRequestBytes = (int) Math.min(Integer.MAX_VALUE, (long) maxRecordBytes + OVERHEAD_BYTES);
   }
 
-  /** Returns whether the settings have changed. */
+  /** Reads the changing settings again, and returns whether they have changed. */
   boolean refresh() {
     Map<String, ?> answer = changing.get();
     if (answer.equals(lastAnswer)) {
@@ -90,8 +93,8 @@ public final class ProducerSettings {
   }
 
   /**
-   * Also writes the headers. A tracing agent has replaced {@code traceparent} with the relay's own
-   * span by then, and cannot change it afterwards.
+   * Serializes a message's payload, and also writes its headers. By this point, a tracing agent has
+   * replaced {@code traceparent} with the relay's own span, and cannot change it afterwards.
    */
   private static final class MessageSerializer implements Serializer<Message> {
 

@@ -11,7 +11,10 @@ final class SendWindow {
 
   private static final long MIN_BYTES = 128 * 1024;
 
-  /** The producer's buffer is four times as large, so that a send rarely waits for memory. */
+  /**
+   * The largest window. The producer's buffer is four times as large, so that a send rarely waits
+   * for memory.
+   */
   private static final long MAX_BYTES = 8L * 1024 * 1024;
 
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -27,7 +30,7 @@ final class SendWindow {
     this.periodStartNanos = nanoTime.getAsLong();
   }
 
-  /** An empty window has room for a message of any size. */
+  /** Whether another message may be sent. An empty window has room for a message of any size. */
   boolean hasRoom() {
     advance();
     return inFlight < Math.max(MIN_BYTES, Math.min(MAX_BYTES, acknowledgedBefore + acknowledged));

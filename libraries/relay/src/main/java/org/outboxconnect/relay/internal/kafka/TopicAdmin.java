@@ -47,14 +47,17 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   private final Map<String, Integer> partitionCounts = new HashMap<>();
   private long nextDescribeNanos = System.nanoTime();
 
-  /** Connects on first use. */
+  /** Creates an instance that connects on first use. */
   public TopicAdmin(Map<String, ?> producerSettings, String clientId) {
     settings = new HashMap<>(producerSettings);
     settings.put("client.id", clientId + "-topics");
     settings.put("metric.reporters", "");
   }
 
-  /** The topics that the producer may describe. Without an answer, those of the previous call. */
+  /**
+   * Lists the topics that the producer may describe. If Kafka does not answer, it returns the
+   * previous list.
+   */
   @Override
   public Set<String> names() {
     if (System.nanoTime() - nextListNanos < 0) {
@@ -73,7 +76,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     return names;
   }
 
-  /** Only a new answer proves it, because partitions can be added at any time. */
+  /**
+   * Whether Kafka confirms that the topic has no such partition. Only a fresh answer proves that,
+   * because partitions can be added at any time.
+   */
   @Override
   public boolean lacksPartition(String topic, int partition) {
     if (partition < partitionCounts.getOrDefault(topic, 1)
@@ -111,7 +117,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     }
   }
 
-  /** Omits the topics about which Kafka does not answer. Any thread may call it. */
+  /**
+   * Asks Kafka about each topic, and omits those for which it gets no answer. Any thread may call
+   * it.
+   */
   public Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException {
     Map<String, TopicFacts> facts = new HashMap<>();
     Map<ConfigResource, TopicDescription> readable = new HashMap<>();
@@ -170,7 +179,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
         .clusterId();
   }
 
-  /** Asks first, because a login that may only write must not be refused a creation. */
+  /**
+   * Creates a topic if it does not exist. It describes the topic first, because Kafka would deny
+   * the creation to a login that may only write.
+   */
   void createIfMissing(NewTopic topic) throws ExecutionException, InterruptedException {
     try {
       describe(topic.name(), false);
@@ -206,7 +218,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     }
   }
 
-  /** The client enforces its own timeout only while its thread lives. */
+  /**
+   * Waits for the result of a call, with a timeout. The client enforces its own timeout only while
+   * its thread lives.
+   */
   static <T> T await(KafkaFuture<T> call) throws ExecutionException, InterruptedException {
     try {
       return call.get(2L * TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record TopicFacts(Access access, @Nullable Settings settings, Partitions partitions) {
 
-  /** Kafka has not answered. */
+  /** The facts of a topic about which Kafka has not answered. */
   public static final TopicFacts UNKNOWN = new TopicFacts(Access.UNKNOWN, null);
 
-  /** For a topic whose partitions are not told apart. */
+  /** Creates the facts of a topic that is treated as a single partition. */
   public TopicFacts(Access access, @Nullable Settings settings) {
     this(
         access,
@@ -30,7 +30,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   }
 
   /**
-   * Of a topic that the login may write to.
+   * Derives the facts of a topic that the login may write to.
    *
    * @param config null if the login may not read it
    */
@@ -83,7 +83,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /** Whether the login can write to the topic. */
   public enum Access {
     UNKNOWN,
-    /** Nothing speaks against it. */
+    /** The topic exists, and nothing is known to prevent a write. */
     EXISTS,
     DENIED,
     MISSING,
@@ -103,7 +103,8 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
-      // Kafka 4.0 has only the two specific limits. Before, one that is not set defers to this.
+      // Kafka 4.0 has only the "before" and "after" limits. In earlier versions, either of them
+      // defaults to this one.
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

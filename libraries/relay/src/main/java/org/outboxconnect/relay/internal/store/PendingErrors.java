@@ -15,10 +15,13 @@ public class PendingErrors {
 
   private static final Logger LOG = LoggerFactory.getLogger(PendingErrors.class);
 
-  /** Any role can invent names, as the prefix of a logical decoding message. */
+  /**
+   * The maximum number of table names that are counted separately. Any role can invent names, as
+   * the prefix of a logical decoding message.
+   */
   private static final int MAX_NAMES = 1_000;
 
-  /** With the cause of the last error. */
+  /** The numbers of publish errors and quarantined events, with the cause of the last error. */
   public record Counts(int errors, String cause, int quarantined) {
     Counts plus(Counts later) {
       return new Counts(
@@ -36,12 +39,12 @@ public class PendingErrors {
   private final Map<String, Counts> pending = new ConcurrentHashMap<>();
   private boolean isFailing;
 
-  /** Counts a publish error. Its cause has neither payload nor secret. */
+  /** Counts a publish error. The cause must contain neither a payload nor a secret. */
   public void error(String cause) {
     pending.merge(OWN, new Counts(1, cause, 0), Counts::plus);
   }
 
-  /** Counts an event of the table {@code schema.table}, or of an unknown one. */
+  /** Counts a quarantined event of the table {@code schema.table}, or of an unknown table. */
   public void quarantined(@Nullable String table) {
     pending.merge(
         table == null || pending.size() > MAX_NAMES ? OWN : table,
@@ -49,7 +52,10 @@ public class PendingErrors {
         Counts::plus);
   }
 
-  /** Never throws. What cannot be written stays for the next call. */
+  /**
+   * Passes the pending counts to the writer. It never throws: counts that cannot be written stay
+   * for the next call.
+   */
   public synchronized void write(Writer writer) {
     Map<String, Counts> written = Map.copyOf(pending);
     try {

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * does not poll a task that is paused or whose producer is blocked.
  */
 public final class Renewal implements AutoCloseable {
-  /** Why a session ends that was not renewed in time. */
+  /** The error for a session that was not renewed in time. */
   public static final Hinted EXPIRED =
       new Hinted(
           "The relay's lease has expired, so others may have taken its buckets",
@@ -23,7 +23,7 @@ public final class Renewal implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Renewal.class);
   private static final int PER_TIMEOUT = 5;
 
-  /** One renewal. */
+  /** Renews the session once. */
   public interface Action {
     void run() throws Exception;
   }

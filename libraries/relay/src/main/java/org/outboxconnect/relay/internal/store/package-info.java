@@ -1,4 +1,4 @@
-/** What the stores share, whatever owns their buckets. */
+/** Code that the stores share, however they manage the ownership of buckets. */
 @NullMarked
 package org.outboxconnect.relay.internal.store;
 
