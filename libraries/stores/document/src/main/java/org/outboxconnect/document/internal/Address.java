@@ -8,10 +8,8 @@ import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * The URL of a document store.
- *
- * @param url without the parameter {@code retentionDays}
- * @param retention its value; null if it is absent
+ * @param url the URL without the parameter {@code retentionDays}
+ * @param retention the value of {@code retentionDays}; null if it is absent
  */
 public record Address(StoreUrl url, @Nullable Duration retention) {
 
@@ -50,7 +48,7 @@ public record Address(StoreUrl url, @Nullable Duration retention) {
     return parts;
   }
 
-  /** Without secrets. */
+  /** The URL without secrets. */
   @Override
   public String toString() {
     return url.toString();

@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a query, which is fetched page by page. For one thread. */
+/** The result of a query, which is fetched page by page. Not thread-safe. */
 public interface Cursor extends AutoCloseable {
 
   /** The next page, which may be empty; null at the end. */

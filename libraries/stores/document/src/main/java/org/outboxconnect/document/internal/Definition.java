@@ -14,12 +14,15 @@ public interface Definition {
     return exists();
   }
 
-  /** What {@link #create} would add, although events are delivered without it. */
+  /**
+   * Reports what is missing that {@link #create} would add, although events are delivered without
+   * it.
+   */
   default List<Finding> shortcomings() {
     return List.of();
   }
 
-  /** What endangers delivery, and is beyond {@link #create}. */
+  /** Reports what endangers delivery, and cannot be fixed by {@link #create}. */
   default List<Finding> risks() {
     return List.of();
   }
@@ -36,9 +39,12 @@ public interface Definition {
   /** Removes them with their data. */
   void drop();
 
-  /** What they are, as the object of "Create" and "Remove". */
+  /** Names them, as the object of "Create" and "Remove". */
   String summary();
 
-  /** The same as {@link #create} for the vendor's client, with the least privileges. */
+  /**
+   * A script for the vendor's client that does what {@link #create} does, and lists the least
+   * privileges.
+   */
   String script();
 }

@@ -39,7 +39,10 @@ final class DocumentAdmin implements StoreAdmin {
     }
   }
 
-  /** A collection of the application may have such a name too, but not our record. */
+  /**
+   * Lists the installed outboxes. A collection of the application may have a name like an outbox's,
+   * but lacks our state record.
+   */
   @Override
   public List<String> outboxes() {
     return call(
@@ -49,7 +52,10 @@ final class DocumentAdmin implements StoreAdmin {
                 .toList());
   }
 
-  /** DynamoDB reports an initial state for every table with the right key. */
+  /**
+   * Whether a candidate is an installed outbox. An initial state alone does not prove that, because
+   * DynamoDB reports one for every table with the right key.
+   */
   static boolean isOutbox(EventCollection candidate) {
     return candidate.state().filter(state -> state.version() > 0 || candidate.exists()).isPresent();
   }

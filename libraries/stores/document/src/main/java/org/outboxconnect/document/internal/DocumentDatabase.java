@@ -18,12 +18,12 @@ public interface DocumentDatabase extends AutoCloseable {
   /** Whether each read costs money. */
   boolean isMetered();
 
-  /** What endangers delivery, apart from missing collections. */
+  /** Reports what endangers delivery, apart from missing collections. */
   default List<Finding> check() {
     return List.of();
   }
 
-  /** Returns at once. */
+  /** Closes the client without waiting. */
   @Override
   void close();
 }

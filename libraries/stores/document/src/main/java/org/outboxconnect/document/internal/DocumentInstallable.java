@@ -24,9 +24,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   /**
-   * A new part is checked at once, so that a plan with several is refused before its first change.
-   * An upgrade is checked when it runs, because {@code doctor} asks for it too, with fewer
-   * privileges.
+   * Returns the change that creates what is missing, if anything is. For a new part, name clashes
+   * are checked at once, so that a plan with several parts is refused before its first change. For
+   * an upgrade, they are checked when it runs, because {@code doctor} calls this method too, with
+   * fewer privileges.
    */
   @Override
   public Optional<Change> installation() {
@@ -39,7 +40,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
                         change("Create ", isInstalled() ? part : checked(part), this::install)));
   }
 
-  /** Always whole, because it has the privileges, and indexes that we cannot check. */
+  /**
+   * Returns the whole script, even if the part is installed, because it has the privileges, and
+   * indexes that we cannot check.
+   */
   @Override
   public String script() {
     return admin.call(database -> definition(database).script());

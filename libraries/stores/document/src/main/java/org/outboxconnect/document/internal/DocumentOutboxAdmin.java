@@ -24,7 +24,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
 
   static final Selection EVERYTHING = new Selection(null, null, null, null, null, null);
 
-  /** Each one can cost a read. */
+  /** The maximum number of waiting events that are counted. Each one can cost a read. */
   static final int MAX_COUNTED = 10_000;
 
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
@@ -66,7 +66,10 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     return call(DocumentAdmin::isOutbox);
   }
 
-  /** It scans, because an index can lag and omits invalid events. */
+  /**
+   * Counts the unpublished events. It scans the collection, because an index can lag and omits
+   * invalid events.
+   */
   @Override
   public long undelivered() {
     return call(
@@ -115,7 +118,10 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
             .toList());
   }
 
-  /** Only another relay removes one that has died, so its last renewal has to tell. */
+  /**
+   * Returns the relays that hold buckets and have renewed their lease recently. A relay that has
+   * died stays listed until another relay removes it, so the time of its last renewal decides.
+   */
   static List<SharedState.Member> running(SharedState state) {
     return state.members.values().stream()
         .filter(
@@ -129,7 +135,8 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * A list that was cut off is in the order of the sequence numbers, and so says nothing about it.
+   * The age of the oldest waiting event that counts. If the list was cut off, the store is asked,
+   * because the list is in the order of the sequence numbers and may lack that event.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

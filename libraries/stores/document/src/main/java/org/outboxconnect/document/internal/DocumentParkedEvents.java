@@ -93,7 +93,10 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
     return find(id).map(item -> new Content(item.headers(), item.payload()));
   }
 
-  /** The entries are read again for each swap, which fails if one has changed since. */
+  /**
+   * Releases parked events for a retry. The entries are read again for each swap, which fails if
+   * one has changed since.
+   */
   @Override
   public void release(List<String> ids) {
     for (List<String> chunk : Items.chunks(ids, SharedState.MAX_ENTRY_CHANGES)) {
@@ -113,7 +116,10 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
     discardItems(List.copyOf(admin.call(outbox -> select(outbox, ids)).values()));
   }
 
-  /** The mark comes first: without its entry, an unpublished event would be sent. */
+  /**
+   * Marks events as discarded, and removes their parked entries. The mark comes first, because an
+   * unpublished event without its entry would be sent.
+   */
   void discardItems(List<Item> items) {
     Instant now = Instant.now();
     for (List<Item> chunk : Items.chunks(items, SharedState.MAX_ENTRY_CHANGES)) {

@@ -22,15 +22,13 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
 
   private final Set<String> schemes;
 
-  /** For the URLs of these schemes. */
+  /** Creates a provider for the URLs of these schemes. */
   protected DocumentProvider(String... schemes) {
     this.schemes = Set.of(schemes);
   }
 
   /**
-   * Parses the address, and returns what creates clients for it.
-   *
-   * @param timeout for one operation
+   * @param timeout the time limit of one operation
    * @throws IllegalArgumentException if the address is invalid
    */
   protected abstract Supplier<DocumentDatabase> clients(Address address, Duration timeout);

@@ -22,7 +22,10 @@ import org.outboxconnect.storeadmin.StoreAdminException;
  */
 final class DocumentReplay implements OutboxAdmin.Replay {
 
-  /** They are sorted in memory, because published events have no index. */
+  /**
+   * The maximum number of events in a replay. They are sorted in memory, because published events
+   * have no index.
+   */
   private static final int MAX_EVENTS = 200_000;
 
   private final DocumentOutboxAdmin admin;
@@ -95,7 +98,10 @@ final class DocumentReplay implements OutboxAdmin.Replay {
     return sent;
   }
 
-  /** Some events may have expired, or another process may have taken them. */
+  /**
+   * Makes the next events pending, and returns their number. It moves on to later events if none
+   * was left in a step: they may have expired, or another process may have taken them.
+   */
   @Override
   public int advance(int limit) {
     int taken = 0;

@@ -45,7 +45,7 @@ final class DocumentSession implements StoreSession {
   private long nextRecheckNanos = System.nanoTime() + RECHECK_NANOS;
   private int rechecks;
 
-  /** Takes over the client. */
+  /** Opens a session, which takes over the client. */
   DocumentSession(DocumentStore store, DocumentDatabase database) {
     this.store = store;
     this.database = database;
@@ -61,11 +61,11 @@ final class DocumentSession implements StoreSession {
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
-    SharedState.read(outbox); // it has the better message if the outbox is missing
+    SharedState.read(outbox); // read first, for the better message if the outbox is missing
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    store.abandoned.add(lease.id); // it may join although the answer is lost
+    store.abandoned.add(lease.id); // the session may join although the answer is lost
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
     store.abandoned.remove(lease.id);
@@ -207,7 +207,8 @@ final class DocumentSession implements StoreSession {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(
               outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
-      // Its aggregate's owner has to hold back the later events.
+      // An event in the wrong bucket also concerns the owner of its aggregate, which has to hold
+      // back the later events.
       loaded
           .entrySet()
           .removeIf(
@@ -231,8 +232,9 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * A former owner can publish a parked event, or an operator delete it, without changing its
-   * entry. The events take turns, so that the cost does not depend on their number.
+   * Checks periodically whether a parked event has been published or deleted. A former owner can
+   * publish it, or an operator delete it, without changing its entry. Each check covers one event
+   * in turn, so that the cost does not depend on their number.
    */
   private boolean isOneGone() {
     if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {
@@ -272,7 +274,10 @@ final class DocumentSession implements StoreSession {
     throw new IllegalStateException("The store refuses settings that listen");
   }
 
-  /** After a failure it does not wait for the store once more. */
+  /**
+   * Ends the lease and closes the client. After a failure, it leaves the lease to the next session,
+   * so as not to wait for the store again.
+   */
   @Override
   public void close() {
     renewal.close();

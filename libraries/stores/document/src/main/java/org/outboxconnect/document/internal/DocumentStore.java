@@ -22,7 +22,10 @@ final class DocumentStore implements OutboxStore {
   final String instance;
   final StoreSettings settings;
 
-  /** Sessions that could not end their leases. The next one does, and need not wait for them. */
+  /**
+   * The IDs of sessions that could not end their leases. The next session ends them, and so need
+   * not wait for them to expire.
+   */
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
   private final DocumentProvider provider;
@@ -31,7 +34,7 @@ final class DocumentStore implements OutboxStore {
 
   private volatile boolean hasWorked;
 
-  /** For what happens outside a session. */
+  /** The client for operations outside a session. */
   private final AtomicReference<@Nullable DocumentDatabase> shared = new AtomicReference<>();
 
   DocumentStore(

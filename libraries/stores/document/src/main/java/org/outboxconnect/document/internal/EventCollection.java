@@ -16,8 +16,8 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 public interface EventCollection extends Definition {
 
   /**
-   * Durable, unpublished events of these buckets. Only short ones may have their content. Each
-   * comes after the earlier unpublished events of its aggregate.
+   * Lists the durable, unpublished events of these buckets. Only short ones may have their content.
+   * Each comes after the earlier unpublished events of its aggregate.
    *
    * @param includesHeld if false, the cursor may omit held events
    * @param wanted the cursor may omit other events, unless they precede a wanted one
@@ -37,12 +37,12 @@ public interface EventCollection extends Definition {
     return () -> null;
   }
 
-  /** The oldest unpublished event that is no replay and matches, by an index. */
+  /** Finds, by an index, the oldest unpublished event that matches and is not a replay. */
   Optional<Item> oldest(Predicate<Item> matches);
 
   /**
-   * Events of these buckets that may be absent from {@link #pending}, as far as that is cheap to
-   * tell.
+   * Events of these buckets that may be absent from {@link #pending}, as far as they are cheap to
+   * find.
    */
   default List<Item> suspects(Set<Integer> buckets) {
     return List.of();
@@ -52,13 +52,15 @@ public interface EventCollection extends Definition {
   default void requireDurable() {}
 
   /**
-   * Marks those that are still unpublished as held. It may leave any of them unchanged.
+   * Marks those of the items that are still unpublished as held. It may leave any of them
+   * unchanged.
    *
-   * @param stateVersion if it {@link #hidesHeld}, it changes nothing once the state has another
+   * @param stateVersion a store that {@link #hidesHeld} changes nothing once the shared state has
+   *     another version
    */
   void hold(List<Item> items, long stateVersion);
 
-  /** The held events of these buckets. Only asked if it {@link #hidesHeld}. */
+  /** The held events of these buckets. Called only if the store {@link #hidesHeld}. */
   default Cursor held(Set<Integer> buckets) {
     return () -> null;
   }
@@ -76,10 +78,13 @@ public interface EventCollection extends Definition {
     return pending(StoredForm.ALL_BUCKETS, true, item -> true);
   }
 
-  /** All events without their content, in any order. It may omit those that do not match. */
+  /**
+   * All events without their content, in any order. It may omit those that do not match the
+   * selection.
+   */
   Cursor scan(OutboxAdmin.Selection selection);
 
-  /** Those that exist, read consistently, in any order. */
+  /** Reads the items with these keys consistently, and returns those that exist, in any order. */
   List<Item> fetch(List<String> keys, boolean withContent);
 
   /** Marks events as published, and starts their time to live. */
@@ -87,11 +92,11 @@ public interface EventCollection extends Definition {
 
   /**
    * Makes published events pending in this order, ends their time to live, and returns their
-   * number. It skips those that have these headers already.
+   * number. It skips events that already have these replay headers.
    */
   int replay(List<Item> items, String replayHeaders);
 
-  /** Deletes those that are not pending, and returns their number. */
+  /** Deletes those of the items that are not pending, and returns their number. */
   int delete(List<Item> items);
 
   /** The shared state, read consistently; empty if the outbox is not installed. */
@@ -101,10 +106,8 @@ public interface EventCollection extends Definition {
   List<String> entries();
 
   /**
-   * Atomically stores the state and changes entries, unless the state has changed.
-   *
-   * @param state with a version one above the one that was read
-   * @param entries by name; an empty text deletes one
+   * @param state the new state, with a version one above the one that was read
+   * @param entries the changed entries by name; an empty string deletes one
    * @return false if nothing was stored because of a concurrent change
    */
   boolean swap(Versioned state, Map<String, String> entries);
@@ -115,6 +118,6 @@ public interface EventCollection extends Definition {
    */
   void watch(Runnable signal) throws InterruptedException;
 
-  /** A text and the number of its changes. */
+  /** A stored string, with a version that counts its changes. */
   record Versioned(long version, String text) {}
 }

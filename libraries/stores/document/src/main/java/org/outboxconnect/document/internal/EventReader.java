@@ -40,13 +40,16 @@ final class EventReader implements AutoCloseable {
   /** The events that the engine knows, without content. The marking thread reads it too. */
   private final Map<Event, Item> items = new ConcurrentHashMap<>();
 
-  /** Those of them that a pass has returned since the last rescan. */
+  /** The known events that a pass has returned since the last rescan. */
   private final Set<Event> reached = new HashSet<>();
 
   private final Deque<Item> page = new ArrayDeque<>();
   private final Map<Event, Item> heldBack = new HashMap<>();
 
-  /** The pass can list these although they have been published since it began. */
+  /**
+   * The events that the engine knew when the pass began. The pass can list them although they have
+   * been published since.
+   */
   private Set<Event> knownAtStart = Set.of();
 
   private Predicate<Item> wanted = item -> true;
@@ -109,7 +112,7 @@ final class EventReader implements AutoCloseable {
         List.copyOf(heldBack.keySet()));
   }
 
-  /** Where reads cost money, an idle relay skips most polls. */
+  /** Whether to begin a new pass. Where reads cost money, an idle relay skips most polls. */
   private boolean isDue() {
     return feed.takeNews()
         || !isMetered
@@ -169,7 +172,8 @@ final class EventReader implements AutoCloseable {
         rows.add(EventRow.tooLarge(listed.event()));
       } else if (item != null && item.event().equals(listed.event())) {
         rows.add(item.toRow(settings.readsCreatedAt()));
-      } else if (item != null) { // replaced meanwhile, so the rest may be out of order
+      } else if (item != null) {
+        // The item was replaced meanwhile, so the rest may be out of order.
         rescan();
         break;
       }
@@ -185,7 +189,7 @@ final class EventReader implements AutoCloseable {
     items.put(item.event(), item.withoutContent());
   }
 
-  /** Thread-safe. */
+  /** Returns the remembered items of these events. Thread-safe. */
   List<Item> itemsOf(List<Event> events) {
     return events.stream().map(event -> requireNonNull(items.get(event), event::toString)).toList();
   }

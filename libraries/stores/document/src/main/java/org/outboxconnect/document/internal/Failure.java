@@ -18,7 +18,10 @@ public enum Failure {
       StoreException.Kind.PERMANENT,
       StoreAdminException.Kind.LOGIN,
       "check the credentials; for a MongoDB login of another database, add authSource=admin or its name to the URL"),
-  /** A login that has worked can fail briefly, as when a token or a clock is being corrected. */
+  /**
+   * The refusal of a login that has worked before. It can be brief, as when a token or a clock is
+   * being corrected.
+   */
   LOGIN_LOST(
       StoreException.Kind.TRANSIENT,
       StoreAdminException.Kind.LOGIN,
@@ -35,7 +38,7 @@ public enum Failure {
       StoreException.Kind.UNUSABLE,
       StoreAdminException.Kind.REFUSED,
       "check the URL and the outbox's name, and run outboxctl install; with --print-sql it prints the indexes"),
-  /** Transient, because a retry cannot lose an event. */
+  /** Any other failure. It counts as transient, because a retry cannot lose an event. */
   OTHER(
       StoreException.Kind.TRANSIENT,
       StoreAdminException.Kind.REFUSED,
@@ -58,12 +61,12 @@ public enum Failure {
 
     private final Hinted hinted;
 
-    /** With the usual hint for this failure. */
+    /** Creates an exception with the usual hint for this failure. */
     public Known(Failure failure, String problem) {
       this(failure, problem, failure.hint);
     }
 
-    /** With its own hint. */
+    /** Creates an exception with its own hint. */
     public Known(Failure failure, String problem, String hint) {
       super(new Hinted(problem, hint).message());
       this.failure = failure;
@@ -76,7 +79,10 @@ public enum Failure {
     }
   }
 
-  /** For a collection that an installation would take over, or a removal would drop. */
+  /**
+   * The exception for a collection of the application that an installation would take over, or a
+   * removal would drop.
+   */
   public static Known foreign(String name) {
     return new Known(
         OTHER,

@@ -77,12 +77,12 @@ final class Feed implements AutoCloseable {
     return isWorking;
   }
 
-  /** Whether it has signalled since the last call. */
+  /** Whether the feed has signalled since the last call. */
   boolean takeNews() {
     return hasNews.getAndSet(false);
   }
 
-  /** Empty unless it has failed. */
+  /** The message of the feed's failure; empty unless it has failed. */
   String problem() {
     return problem;
   }

@@ -14,10 +14,13 @@ import java.util.stream.Stream;
  */
 final class Fence {
 
-  /** Its session ID among the members. */
+  /** The fence's session ID among the members. */
   static final String MEMBER = "held-events";
 
-  /** Ten years, which is also too long ago for a status to list it as running. */
+  /**
+   * The fence's timeout of ten years. Its renewal time lies further back than that, so a status
+   * does not list it as running.
+   */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -38,7 +41,7 @@ final class Fence {
       return;
     }
     Set<Integer> buckets = items.stream().map(Item::bucket).collect(Collectors.toSet());
-    synchronized (lease) { // its own renewal would change the state's version
+    synchronized (lease) { // a renewal of the lease would change the state's version
       SharedState stored =
           lease.update(
               (state, own) ->

@@ -10,7 +10,7 @@ import org.outboxconnect.relay.store.Parked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Regularly checks for what would leave a relay idle while events wait. For one thread. */
+/** Regularly checks for what would leave a relay idle while events wait. Not thread-safe. */
 final class Inspection {
   private static final Logger LOG = LoggerFactory.getLogger(Inspection.class);
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -25,8 +25,8 @@ final class Inspection {
   }
 
   /**
-   * Parks the events that no poll can find, which alerts an operator and holds back later ones.
-   * Returns whether it was due.
+   * If an inspection is due, parks the events that no poll can find, which alerts an operator and
+   * holds back later ones. Returns whether it was due.
    */
   boolean runIfDue(Set<Integer> buckets, Set<String> parkedKeys) {
     if (System.nanoTime() - nextNanos < 0) {
@@ -56,7 +56,8 @@ final class Inspection {
   }
 
   /**
-   * The same for the events that were written before the installation, when nothing checked them.
+   * Parks the events that no poll can find among those written before the installation, when
+   * nothing checked them.
    */
   static void parkEarlierEvents(EventCollection outbox) {
     try (Stream<Item> all = outbox.scan(DocumentOutboxAdmin.EVERYTHING).stream()) {

@@ -16,9 +16,7 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * A stored event. Other languages write them too, so any field may be missing or of another type.
- *
- * @param key what its collection finds it by
+ * @param key the key by which its collection finds it
  * @param bucket {@link #NOT_PENDING} unless it waits for the relay
  * @param isHeld whether only a rescan lists it
  * @param size an estimate of its content's length
@@ -41,19 +39,23 @@ public record Item(
   private static final int NOT_PENDING = -1;
   private static final long UNKNOWN_SIZE = 100_000;
 
-  /** A wrong {@code size} must not get an event parked. */
+  /**
+   * The cap on the {@code size} that a writer has stored, because a wrong value must not get an
+   * event parked.
+   */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
   private static final Pattern UUID_TEXT = Pattern.compile(StoredForm.UUID_FORM);
 
   /** The values of an item: a String, a Number, an Instant, any other object, or null. */
   public interface Fields {
-    /** Null if it is missing or was not read. */
+    /** Returns the value of a field; null if it is missing or was not read. */
     @Nullable Object get(String name);
   }
 
   /**
-   * An item without a valid ID gets one that derives from its key, so that operators can name it.
+   * Creates an item from its stored fields. An item without a valid ID gets one that derives from
+   * its key, so that operators can name it.
    */
   public static Item of(String key, Fields fields) {
     String id = text(fields, StoredForm.ID);
@@ -117,7 +119,10 @@ public record Item(
     return fields.get(name) instanceof Instant time ? time : null;
   }
 
-  /** JavaScript writes whole numbers as doubles. */
+  /**
+   * Reads a field as a whole number of at least zero, or returns the default. It accepts doubles,
+   * because JavaScript writes whole numbers as doubles.
+   */
   private static long whole(Fields fields, String name, long otherwise) {
     return fields.get(name) instanceof Number number
             && number.doubleValue() >= 0
@@ -141,8 +146,8 @@ public record Item(
   }
 
   /**
-   * The field for whose lack an unpublished event can be absent from an index; null if there is
-   * none.
+   * The name of a missing field that can keep this unpublished event out of an index; null if there
+   * is none.
    */
   @Nullable String missingField() {
     if (publishedAt != null) {
@@ -160,7 +165,7 @@ public record Item(
     return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);
   }
 
-  /** The bucket that a replay puts it into. */
+  /** The bucket of the event's aggregate, into which a replay puts it. */
   public int homeBucket() {
     return StoredForm.bucketOf(String.valueOf(event.aggregateId()));
   }
@@ -191,7 +196,7 @@ public record Item(
         invalidField);
   }
 
-  /** Without content. */
+  /** Identifies the event, without revealing its content. */
   @Override
   public String toString() {
     return event.toString();

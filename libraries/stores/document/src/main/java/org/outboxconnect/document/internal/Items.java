@@ -10,7 +10,7 @@ public final class Items {
 
   private Items() {}
 
-  /** Consecutive parts of at most this size. */
+  /** Splits a list into consecutive parts of at most this size. */
   public static <T> List<List<T>> chunks(List<T> all, int size) {
     return IntStream.iterate(0, from -> from < all.size(), from -> from + size)
         .mapToObj(from -> all.subList(from, Math.min(all.size(), from + size)))

@@ -91,7 +91,10 @@ final class Lease {
     return stored;
   }
 
-  /** The swap fails if it has renewed since this state was read. */
+  /**
+   * Whether a member has not renewed for a whole timeout. If it has renewed since this state was
+   * read, the swap that removes it fails.
+   */
   private boolean isSilent(String session, SharedState.Member member) {
     long now = nanoTime.getAsLong();
     Sighting first =
@@ -123,7 +126,10 @@ final class Lease {
     }
   }
 
-  /** As of the last renewal, which spares a read each second. */
+  /**
+   * Joins the relays that share the buckets, and returns this session's share as of the last
+   * renewal, which spares a read each second.
+   */
   StoreSession.Share share() {
     if (!isBalanced) {
       update((state, own) -> own.isBalanced = true);
@@ -132,7 +138,10 @@ final class Lease {
     return share;
   }
 
-  /** Takes those of the buckets that have no owner, and returns those of them that it has. */
+  /**
+   * Takes those of the wanted buckets that have no owner, and returns all wanted buckets that the
+   * session owns.
+   */
   Set<Integer> acquire(Set<Integer> wanted) {
     SharedState stored =
         update(
@@ -149,8 +158,9 @@ final class Lease {
   }
 
   /**
-   * This alone uses the members' clocks, because a refused relay does not stay long enough to
-   * observe their renewals. Ownership does not depend on it.
+   * Returns the destinations that the other live members have declared. Only this method uses the
+   * members' clocks, because a refused relay does not stay long enough to observe their renewals.
+   * Ownership does not depend on it.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();

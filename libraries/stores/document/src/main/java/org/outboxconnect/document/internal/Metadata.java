@@ -9,7 +9,7 @@ import org.outboxconnect.relay.store.Parked;
  * reads all other records of the state collection as parked entries, and ignores such a one.
  */
 public enum Metadata {
-  /** The version of the stored form. Without it, that is 1. */
+  /** The version of the stored form. If the value is absent, the version is 1. */
   VERSION,
   /** See {@link Retention}. */
   RETENTION,
@@ -29,7 +29,7 @@ public enum Metadata {
         .findFirst();
   }
 
-  /** An empty value removes it. */
+  /** Stores the value. An empty value removes it. */
   SharedState write(EventCollection outbox, String value) {
     Instant now = Instant.now();
     ParkedEntry entry = new ParkedEntry(key(), -1, Parked.State.RELEASED, 0, value, now, now);

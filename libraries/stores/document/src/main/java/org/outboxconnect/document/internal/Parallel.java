@@ -14,7 +14,10 @@ public final class Parallel {
 
   private Parallel() {}
 
-  /** The results in order. After a failure, it starts no further request. */
+  /**
+   * Runs a request for each input, and returns the results in order. After a failure, it starts no
+   * further request.
+   */
   public static <T, R> List<R> map(List<T> inputs, Function<T, R> request) {
     if (inputs.size() < 2) {
       return inputs.stream().map(request).toList();

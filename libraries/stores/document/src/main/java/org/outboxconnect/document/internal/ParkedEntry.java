@@ -10,9 +10,7 @@ import org.outboxconnect.contract.internal.Line;
 import org.outboxconnect.relay.store.Parked;
 
 /**
- * The record of an event that a relay could not publish.
- *
- * @param key of its {@link Item}
+ * @param key the key of its {@link Item}
  */
 record ParkedEntry(
     String key,

@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long published events are kept: as the application has stored it or as the relay's URL says,
- * whichever is longer. Thread-safe.
+ * How long published events are kept: the retention that the application has stored or the one in
+ * the relay's URL, whichever is longer. Thread-safe.
  */
 public final class Retention {
   private static final Duration DEFAULT = Duration.ofDays(7);
@@ -24,7 +24,10 @@ public final class Retention {
     this.address = address;
   }
 
-  /** Stores the application's retention, or for null removes it. It writes only a change. */
+  /**
+   * Stores the application's retention, or removes it for null. It writes only if the value has
+   * changed.
+   */
   public static void store(EventCollection outbox, @Nullable Duration retention) {
     String value = retention == null ? "" : retention.toString();
     if (!Metadata.RETENTION.read(outbox).orElse("").equals(value)) {

@@ -23,7 +23,10 @@ import org.outboxconnect.contract.internal.Line;
  */
 final class SharedState {
 
-  /** In one swap. DynamoDB allows 100 actions. */
+  /**
+   * The maximum number of entries that one swap changes. DynamoDB allows 100 actions in a
+   * transaction.
+   */
   static final int MAX_ENTRY_CHANGES = 50;
 
   private static final long FORMAT = 1;
@@ -38,13 +41,19 @@ final class SharedState {
     boolean isBalanced;
     long renewals;
 
-    /** By the relay's clock, for the status only. */
+    /**
+     * The time of the last renewal, by the relay's clock. It serves the status and the comparison
+     * of destinations, but never decides ownership.
+     */
     Instant renewedAt = Instant.EPOCH;
 
-    /** Empty unless its change feed has failed. */
+    /** The error of the relay's change feed; empty unless the feed has failed. */
     String feedProblem = "";
 
-    /** 0 if it is not declared, or a relay of an earlier release has rewritten the state. */
+    /**
+     * The digest of where the relay sends events; 0 if it is not declared, or a relay of an earlier
+     * release has rewritten the state.
+     */
     int destination;
 
     Member(String instance, long timeoutMillis) {
@@ -53,10 +62,13 @@ final class SharedState {
     }
   }
 
-  /** By session ID. */
+  /** The relays' sessions, by session ID. */
   final NavigableMap<String, Member> members = new TreeMap<>();
 
-  /** Changes with every parked entry, so that relays need not read the entries otherwise. */
+  /**
+   * Increases with every change of a parked entry, so that relays need to read the entries only
+   * then.
+   */
   long entriesVersion;
 
   long publishErrors;
@@ -152,7 +164,7 @@ final class SharedState {
         Failure.OTHER, "The outbox's state keeps changing", "run fewer relays for this outbox");
   }
 
-  /** Of the stored record that it was read from or written to. */
+  /** The version of the stored record that this copy was read from or written to. */
   long version() {
     return version;
   }
@@ -162,7 +174,10 @@ final class SharedState {
     entriesVersion++;
   }
 
-  /** Relays need not reload their parked events for it. */
+  /**
+   * Stores an entry without changing {@link #entriesVersion}, so that relays do not reload their
+   * parked events.
+   */
   void putUnnoticed(ParkedEntry entry) {
     changedEntries.put(Item.nameOf(entry.key()), entry.encode());
   }

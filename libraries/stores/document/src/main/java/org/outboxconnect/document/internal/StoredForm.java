@@ -23,7 +23,10 @@ import org.outboxconnect.relay.store.StoreSession;
  */
 public final class StoredForm {
 
-  /** Of the collections and their items; see {@link Metadata#VERSION}. */
+  /**
+   * The version of the stored form of the collections and their items; see {@link
+   * Metadata#VERSION}.
+   */
   public static final int VERSION = 1;
 
   public static final String ID = "id";
@@ -49,7 +52,7 @@ public final class StoredForm {
   public static final String EXPIRES_AT = "expires_at";
   public static final String REPLAY = "replay";
 
-  /** Of a counter: the highest sequence number of its aggregate. */
+  /** The field of a counter that holds the highest sequence number of its aggregate. */
   public static final String LAST = "last";
 
   /** The fields of an event without its content and its ID. */
@@ -86,14 +89,14 @@ public final class StoredForm {
 
   private StoredForm() {}
 
-  /** The CRC-32 of the ID in UTF-8, modulo the number of buckets. */
+  /** The bucket of an aggregate: the CRC-32 of its ID in UTF-8, modulo the number of buckets. */
   public static int bucketOf(String aggregateId) {
     CRC32 checksum = new CRC32();
     checksum.update(aggregateId.getBytes(StandardCharsets.UTF_8));
     return (int) (checksum.getValue() % StoreSession.BUCKETS);
   }
 
-  /** The events by {@link Event#aggregate}, each list in the given order. */
+  /** Groups events by {@link Event#aggregate}, each list in the given order. */
   public static Map<String, List<OutboxWriter.Row>> byAggregate(List<OutboxWriter.Row> rows) {
     return rows.stream()
         .collect(
