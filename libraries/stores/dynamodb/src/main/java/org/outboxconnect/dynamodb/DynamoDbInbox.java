@@ -19,7 +19,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
-/** Remembers in the handler's transaction which events a consumer has applied. Thread-safe. */
+/** Records in the handler's transaction which events a consumer has applied. Thread-safe. */
 public final class DynamoDbInbox {
 
   private final String table;
@@ -33,9 +33,9 @@ public final class DynamoDbInbox {
   }
 
   /**
-   * For one consumer, and a table such as {@code shop.inbox}.
+   * Creates the inbox of one consumer, in a table such as {@code shop.inbox}.
    *
-   * @param retention how long an ID is remembered; longer than Kafka can redeliver its event
+   * @param retention how long an ID is kept; longer than Kafka can redeliver its event
    */
   public static DynamoDbInbox of(String table, String consumer, Duration retention) {
     return new DynamoDbInbox(table, consumer, retention);

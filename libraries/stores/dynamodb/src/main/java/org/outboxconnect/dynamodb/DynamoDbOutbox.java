@@ -42,7 +42,10 @@ import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledExcepti
  */
 public final class DynamoDbOutbox {
 
-  /** Leaves room for the key and 64 KiB of headers in an item of 400 KiB. */
+  /**
+   * The maximum size of a stored payload. It leaves room for the key and 64 KiB of headers in an
+   * item of 400 KiB.
+   */
   private static final int MAX_STORED_BYTES = 340_000;
 
   private static final int MAX_KEY_BYTES = 2_048;
@@ -63,13 +66,13 @@ public final class DynamoDbOutbox {
     this.rules = rules;
   }
 
-  /** For a table such as {@code shop.outbox}, with the default settings. */
+  /** Creates a writer for a table such as {@code shop.outbox}, with the default settings. */
   public static DynamoDbOutbox of(DynamoDbClient client, String table) {
     return of(client, table, OutboxWriter.builder().build());
   }
 
   /**
-   * The same with other settings.
+   * Creates a writer for a table such as {@code shop.outbox}, with the given settings.
    *
    * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
    *     table, mode and locking do not apply
@@ -148,7 +151,11 @@ public final class DynamoDbOutbox {
                 });
   }
 
-  /** A backup can hold an event without the change of its counter. A faster writer changes both. */
+  /**
+   * Records the aggregates whose counter is behind their stored events: the put of an event was
+   * refused, but that of the counter was not. A backup can hold an event without the change of its
+   * counter, whereas a faster writer changes both.
+   */
   private void noteCountersBehind(TransactWriteItemsRequest sent, List<Integer> refused) {
     refused.stream()
         .flatMap(index -> Stream.ofNullable(sent.transactItems().get(index).put()))
@@ -166,7 +173,11 @@ public final class DynamoDbOutbox {
             });
   }
 
-  /** Without the privilege to query, each attempt passes the events that it has collided with. */
+  /**
+   * Queries the highest sequence number that is stored for an aggregate. Without the privilege to
+   * query, it returns {@code known}, so that each attempt skips the events that the previous one
+   * collided with.
+   */
   private long highestStored(String aggregate, long known) {
     try {
       return client
@@ -214,7 +225,8 @@ public final class DynamoDbOutbox {
                     .removeAll(
                         List.of(
                             StoredForm.AGGREGATE_TYPE,
-                            StoredForm.AGGREGATE_ID)); // the key has them
+                            // the key already holds the aggregate's type and ID
+                            StoredForm.AGGREGATE_ID));
                 item.putAll(Map.of(StoredForm.ID, fromS(row.id()), StoredForm.CREATED_AT, now));
                 actions.add(Attributes.insert(table, item));
               }
@@ -224,7 +236,8 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Adds the counter's action, or extends that of an earlier call. Returns the last number in use.
+   * Reserves sequence numbers by adding the counter's action, or extending that of an earlier call.
+   * Returns the last number that was in use before.
    */
   private long reserve(List<TransactWriteItem> actions, String aggregate, int count) {
     if (aggregate.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES) {

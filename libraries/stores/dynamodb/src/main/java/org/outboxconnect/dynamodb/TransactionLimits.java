@@ -21,7 +21,10 @@ final class TransactionLimits {
     }
   }
 
-  /** The size is a lower bound, because only DynamoDB knows the items that the caller updates. */
+  /**
+   * Checks the number of actions and their size. The size is a lower bound, because only DynamoDB
+   * knows the items that the caller updates.
+   */
   static void require(List<TransactWriteItem> actions) {
     requireCount(actions.size());
     long bytes =

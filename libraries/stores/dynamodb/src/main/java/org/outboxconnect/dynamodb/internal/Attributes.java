@@ -42,7 +42,7 @@ public final class Attributes {
 
   private Attributes() {}
 
-  /** A whole number. */
+  /** Converts a whole number into an attribute value. */
   public static AttributeValue number(long value) {
     return AttributeValue.fromN(Long.toString(value));
   }
@@ -52,7 +52,7 @@ public final class Attributes {
     return AttributeValue.fromN(HELD.add(BigDecimal.valueOf(bucket)).toPlainString());
   }
 
-  /** An attribute that is known to be a number. */
+  /** Reads an attribute that is known to be a number. */
   public static long whole(Map<String, AttributeValue> item, String name) {
     return new BigDecimal(requireNonNull(item.get(name), name).n()).longValue();
   }
@@ -62,12 +62,12 @@ public final class Attributes {
     return Map.of(AGGREGATE, fromS(aggregate), StoredForm.SEQUENCE, number(sequence));
   }
 
-  /** The put as a part of a transaction. */
+  /** Wraps a put as an action of a transaction. */
   public static TransactWriteItem action(Put put) {
     return TransactWriteItem.builder().put(put).build();
   }
 
-  /** Puts an item that has the attribute {@code id}, unless its key exists. */
+  /** An action that puts an item with the attribute {@code id}, unless its key exists. */
   public static TransactWriteItem insert(String table, Map<String, AttributeValue> item) {
     return action(
         Put.builder()
@@ -77,7 +77,7 @@ public final class Attributes {
             .build());
   }
 
-  /** From {@link Item#key}. */
+  /** Converts an {@link Item#key} back into DynamoDB's key. */
   static Map<String, AttributeValue> key(String text) {
     String[] parts = text.split(" ", 2);
     return Map.of(AGGREGATE, fromS(parts[1]), StoredForm.SEQUENCE, AttributeValue.fromN(parts[0]));

@@ -19,7 +19,10 @@ final class ConditionalWrites {
 
   private volatile long lastSuccessNanos = System.nanoTime();
 
-  /** Whether its condition held. It gives up once no write at all has passed for a minute. */
+  /**
+   * Runs a write with retries, and returns whether its condition held. It gives up once no write at
+   * all has succeeded for a minute.
+   */
   boolean succeeds(Runnable write) {
     long start = System.nanoTime();
     int conflicts = 0;
@@ -45,7 +48,9 @@ final class ConditionalWrites {
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
             || System.nanoTime() - lastSuccessNanos
-                > MAX_STANDSTILL_NANOS) { // else the SDK's own retries took that long
+                > MAX_STANDSTILL_NANOS) {
+                  // If other writes succeed meanwhile, the timeout only means that the SDK's own
+                  // retries took that long, and the write is retried.
           throw e;
         }
       }

@@ -40,7 +40,10 @@ final class DynamoDbEvents extends DynamoDbState {
   static final String SUMMARY =
       "#aggregate, #sequence, #id, #event_type, #size, #created_at, #pending, #published_at, #replay";
 
-  /** No aggregate has this key, because it lacks the space. */
+  /**
+   * The key that {@link #rehearse} tries to update. No aggregate has it, because it lacks the
+   * space.
+   */
   private static final String REHEARSAL = "rehearsal";
 
   private static final int MAX_KEYS = 100;
@@ -78,6 +81,7 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
+   * Fetches the events that the stream has reported, but that are still not marked after a while.
    * An item without {@code pending} or {@code created_at} is in the stream, but not in the index.
    */
   @Override
@@ -98,7 +102,10 @@ final class DynamoDbEvents extends DynamoDbState {
     index.held();
   }
 
-  /** DynamoDB checks the privilege before the condition, which no item meets. */
+  /**
+   * Tests the privilege to mark, with an update whose condition no item meets. DynamoDB checks the
+   * privilege before the condition.
+   */
   @Override
   public void rehearse() {
     writes.succeeds(
@@ -126,7 +133,10 @@ final class DynamoDbEvents extends DynamoDbState {
         .toList();
   }
 
-  /** DynamoDB returns a part if the result is large or the table is throttled. */
+  /**
+   * Fetches one batch of keys, and retries the unprocessed ones. DynamoDB returns only a part if
+   * the result is large or the table is throttled.
+   */
   private List<Item> fetchAtOnce(List<String> keys, boolean withContent) {
     KeysAndAttributes.Builder all =
         KeysAndAttributes.builder()
@@ -156,8 +166,8 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * In order within an aggregate, so that a partial failure leaves no pending event before a marked
-   * one.
+   * Marks events as published, in order within each aggregate, so that a partial failure leaves no
+   * pending event before a marked one.
    */
   @Override
   public void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded) {
@@ -185,7 +195,7 @@ final class DynamoDbEvents extends DynamoDbState {
     return update(
         items,
         "SET #pending = :bucket, #replay = :replay REMOVE #published_at, #expires_at",
-        " AND NOT #replay = :replay", // a replay takes it once
+        " AND NOT #replay = :replay", // a replay takes each event only once
         item -> Map.of(":bucket", number(item.homeBucket()), ":replay", fromS(replayHeaders)));
   }
 
@@ -209,7 +219,8 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Without the condition, it would recreate an expired item, or change another event with the same
+   * Updates an item if it still holds the same event, and returns whether it did. Without that
+   * condition, the update would recreate an expired item, or change another event with the same
    * key.
    */
   private boolean update(Item item, String change, String also, Map<String, AttributeValue> given) {

@@ -61,7 +61,10 @@ public final class DynamoDbProvider extends DocumentProvider {
             url.group(2) + ".");
   }
 
-  /** The SDK's message lists all providers before their reasons, and the profile's comes late. */
+  /**
+   * Describes a failure. For missing credentials, it extracts the profile provider's reason, which
+   * comes late in the SDK's message, after a list of all providers.
+   */
   @Override
   protected Hinted describe(RuntimeException failure) {
     Matcher profile = PROFILE_REASON.matcher(String.valueOf(failure.getMessage()));
@@ -82,7 +85,7 @@ public final class DynamoDbProvider extends DocumentProvider {
         default -> Failure.OTHER;
       };
     } else if (failure instanceof SdkClientException) {
-      // The chain can also fail briefly, so a relay retries it.
+      // The credentials chain can also fail briefly, so a relay retries it.
       return String.valueOf(failure.getMessage()).contains("Unable to load credentials")
           ? Failure.NO_CREDENTIALS
           : Failure.UNAVAILABLE;

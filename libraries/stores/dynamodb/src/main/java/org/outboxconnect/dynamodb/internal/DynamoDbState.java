@@ -48,7 +48,10 @@ abstract class DynamoDbState extends Tables implements EventCollection {
         && (fromS(StoredForm.STATE_KEY).equals(kind) || fromS(ENTRY).equals(kind));
   }
 
-  /** The first swap creates the item, so that tables from other tools need none. */
+  /**
+   * Reads the shared state. A missing item counts as the initial state, and the first swap creates
+   * it, so tables that other tools have created need no such item.
+   */
   @Override
   public Optional<Versioned> state() {
     try {

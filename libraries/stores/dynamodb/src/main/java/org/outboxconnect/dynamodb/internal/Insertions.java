@@ -16,7 +16,7 @@ final class Insertions {
 
   private final Map<String, Insertion> unseen = new ConcurrentHashMap<>();
 
-  /** Counters are in the stream too. */
+  /** Records an inserted event. Ignores counter items, which the stream also reports. */
   void add(Item key) {
     if (unseen.size() < MAX_KEYS && !key.key().startsWith(Attributes.COUNTER + " ")) {
       unseen.put(key.key(), new Insertion(key.homeBucket(), System.nanoTime()));
@@ -27,7 +27,10 @@ final class Insertions {
     indexed.forEach(item -> unseen.remove(item.key()));
   }
 
-  /** Forgets the overdue keys, and returns those of these buckets. */
+  /**
+   * Removes the keys that have waited longer than the index may lag, and returns those of these
+   * buckets.
+   */
   List<String> takeOverdue(Set<Integer> buckets) {
     long now = System.nanoTime();
     List<Map.Entry<String, Insertion>> overdue =

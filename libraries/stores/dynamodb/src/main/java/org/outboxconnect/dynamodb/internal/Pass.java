@@ -133,7 +133,10 @@ final class Pass implements Cursor {
         .toList();
   }
 
-  /** It conflicts with a transaction that is still being applied. */
+  /**
+   * Reads one event in a transaction. It retries, because such a read conflicts with a transaction
+   * that is still being applied.
+   */
   private Optional<Item> transactionalRead(String aggregate, long sequence) {
     TransactGetItem read =
         TransactGetItem.builder()

@@ -35,7 +35,10 @@ final class PendingIndex {
   private static final int PAGE = 500;
   private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(9);
 
-  /** How long a change may take to reach the index. A later one waits for a complete read. */
+  /**
+   * How long a change may take to reach the index. A change that takes longer is found by the next
+   * complete read.
+   */
   private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final DynamoDbClient client;
@@ -59,12 +62,12 @@ final class PendingIndex {
     this.holdsVisibleNanos = nanoTime.getAsLong();
   }
 
-  /** Thread-safe. */
+  /** Records that a bucket has a new event. Thread-safe. */
   void inserted(int bucket) {
     changed.put(bucket, nanoTime.getAsLong());
   }
 
-  /** Whether the stream reports every new event. Thread-safe. */
+  /** Sets whether the stream reports every new event. Thread-safe. */
   void setFollowing(boolean follows) {
     isFollowing = follows;
   }
@@ -74,7 +77,10 @@ final class PendingIndex {
     holdsVisibleNanos = nanoTime.getAsLong() + LAG_NANOS;
   }
 
-  /** An event that is being held can be missing from the index, so such a scan is repeated. */
+  /**
+   * Lists the indexed events, by a scan or by a query for each bucket. An event that is just being
+   * held can be missing from the index, so a scan at such a time is repeated later.
+   */
   Cursor read(Set<Integer> buckets, boolean includesHeld) {
     long now = nanoTime.getAsLong();
     boolean isSettled = now - holdsVisibleNanos >= 0;
@@ -96,7 +102,7 @@ final class PendingIndex {
     return query(chosen);
   }
 
-  /** All events, including held ones. */
+  /** Scans the index for all events, including held ones. */
   Cursor scan() {
     Iterator<ScanResponse> pages =
         client
@@ -106,7 +112,9 @@ final class PendingIndex {
     return () -> pages.hasNext() ? items(pages.next().items()) : null;
   }
 
-  /** Each page of the cursor has the next page of every bucket. */
+  /**
+   * Queries the index for each bucket. Each page of the cursor has the next page of every bucket.
+   */
   private Cursor query(List<Integer> buckets) {
     int limit = Math.max(PAGE / 10, PAGE / Math.max(1, buckets.size()));
     List<Iterator<QueryResponse>> queries =
@@ -134,7 +142,10 @@ final class PendingIndex {
     };
   }
 
-  /** Each lane is in the order of age, so its first match is enough. */
+  /**
+   * Finds the oldest matching event that is not a replay. Each lane is in the order of age, so its
+   * first match is enough.
+   */
   Optional<Item> oldest(Predicate<Item> matches) {
     List<AttributeValue> lanes =
         StoredForm.ALL_BUCKETS.stream()

@@ -17,7 +17,10 @@ import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 final class Selections {
   private Selections() {}
 
-  /** It queries the key of one aggregate, and otherwise scans the table. */
+  /**
+   * Reads the events of a selection. It queries by key if the selection names one aggregate, and
+   * otherwise scans the table.
+   */
   static Cursor read(DynamoDbClient client, String table, OutboxAdmin.Selection selection) {
     Map<String, String> names = Attributes.names(SUMMARY + " #last");
     String isEvent = "attribute_not_exists(#last)";

@@ -29,7 +29,10 @@ final class Shards {
   private static final long MIN_PAUSE_MILLIS = 250;
   private static final long MAX_PAUSE_MILLIS = 1_000;
 
-  /** After new events, so that the relay reads again once the index has caught up. */
+  /**
+   * How often the signal is repeated after new events, so that the relay reads again once the index
+   * has caught up.
+   */
   private static final int REPEATED_SIGNALS = 2;
 
   private static final int ROUNDS_PER_LISTING = 30;
@@ -46,7 +49,10 @@ final class Shards {
 
   private int rounds;
 
-  /** It reports the bucket of each new event, and all buckets after a gap. */
+  /**
+   * Creates a reader that passes the bucket of each new event to {@code onInsert}, and all buckets
+   * after a gap.
+   */
   Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
     this.insertions = insertions;
     this.onInsert = onInsert;
@@ -71,7 +77,7 @@ final class Shards {
     }
   }
 
-  /** Returns whether events may have arrived. */
+  /** Reads each open shard once, and returns whether events may have arrived. */
   boolean poll() {
     boolean hasNews =
         (rounds++ % ROUNDS_PER_LISTING == 0 || !childless.isEmpty()) && openNewShards();
@@ -97,7 +103,10 @@ final class Shards {
     return hasNews;
   }
 
-  /** They start at their end. The signal covers what came before. */
+  /**
+   * Opens the shards that are new, and returns whether there were any. Each is read from its end,
+   * because the signal makes the relay find what came before.
+   */
   private boolean openNewShards() {
     List<Shard> shards = new ArrayList<>();
     String last = null;

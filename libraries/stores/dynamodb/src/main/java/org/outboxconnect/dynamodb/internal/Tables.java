@@ -69,7 +69,10 @@ class Tables implements Definition {
     return table(name, List.of(attribute(StoredForm.ID, S)), StoredForm.ID).build();
   }
 
-  /** The state has a table of its own, so that leases do not appear in the stream. */
+  /**
+   * The definitions of an outbox's tables. The state has a table of its own, so that leases do not
+   * appear in the stream.
+   */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =
         GlobalSecondaryIndex.builder()
