@@ -16,7 +16,7 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.firestore.internal.Calls;
 import org.outboxconnect.firestore.internal.FirestoreCollections;
 
-/** Remembers in the handler's transaction which events a consumer has applied. Thread-safe. */
+/** Records in the handler's transaction which events a consumer has applied. Thread-safe. */
 public final class FirestoreInbox {
 
   /** Reads and writes in the transaction. */
@@ -38,9 +38,9 @@ public final class FirestoreInbox {
   }
 
   /**
-   * For one consumer.
+   * Creates the inbox of one consumer.
    *
-   * @param retention how long an ID is remembered; longer than Kafka can redeliver its event
+   * @param retention how long an ID is kept; longer than Kafka can redeliver its event
    */
   public static FirestoreInbox of(Firestore firestore, String consumer, Duration retention) {
     return new FirestoreInbox(firestore, consumer, retention);

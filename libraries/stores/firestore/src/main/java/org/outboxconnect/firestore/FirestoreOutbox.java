@@ -34,10 +34,13 @@ import org.outboxconnect.firestore.internal.FirestoreCollections;
  */
 public final class FirestoreOutbox {
 
-  /** Leaves room for the key and 64 KiB of headers in a document of 1 MiB. */
+  /**
+   * The maximum size of a stored payload. It leaves room for the key and 64 KiB of headers in a
+   * document of 1 MiB.
+   */
   private static final int MAX_STORED_BYTES = 980_000;
 
-  /** A request can have 10 MiB. */
+  /** The maximum size of the events in one call. Firestore allows 10 MiB per request. */
   private static final long MAX_TRANSACTION_BYTES = 10_000_000;
 
   private final OutboxWriter rules;
@@ -59,13 +62,13 @@ public final class FirestoreOutbox {
             FirestoreCollections.markerOfOutbox(firestore, name));
   }
 
-  /** For the collection {@code outbox}, with the default settings. */
+  /** Creates a writer for the collection {@code outbox}, with the default settings. */
   public static FirestoreOutbox of(Firestore firestore) {
     return of(firestore, "outbox", OutboxWriter.builder().build());
   }
 
   /**
-   * For an outbox of any name.
+   * Creates a writer for an outbox of any name.
    *
    * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
    *     table, mode and locking do not apply
@@ -132,7 +135,10 @@ public final class FirestoreOutbox {
     }
   }
 
-  /** Read outside the transaction, which would lock it. */
+  /**
+   * Returns the switch document of {@link EventKeys}, which is cached for a minute. It is read
+   * outside the transaction, which would lock it.
+   */
   private DocumentSnapshot keySetting() {
     DocumentSnapshot known = keys;
     if (known == null || System.nanoTime() - keysValidUntilNanos >= 0) {
@@ -143,7 +149,10 @@ public final class FirestoreOutbox {
     return known;
   }
 
-  /** Hashed, because a document's ID is short and cannot contain a slash. */
+  /**
+   * The counter document of an aggregate. Its ID is a hash, because a document's ID is short and
+   * cannot contain a slash.
+   */
   private DocumentReference counterOf(String aggregate) {
     return counters.document(Hex.sha256(aggregate.getBytes(StandardCharsets.UTF_8)));
   }

@@ -22,7 +22,10 @@ final class Reads {
     this.marker = marker;
   }
 
-  /** The documents in the given order. */
+  /**
+   * Reads the documents in the transaction, and returns them in the given order. Fails if the
+   * outbox or inbox is not installed.
+   */
   List<DocumentSnapshot> of(Transaction transaction, List<DocumentReference> documents) {
     long now = System.nanoTime();
     if (now - installedUntilNanos >= 0) {

@@ -15,12 +15,18 @@ import org.outboxconnect.document.internal.Failure;
 /** Waits for the asynchronous SDK. */
 public final class Calls {
 
-  /** Of 500, so that a commit can also check the shared state. */
+  /**
+   * The maximum number of changes per commit. Firestore allows 500 writes, and one is reserved for
+   * checking the shared state.
+   */
   private static final int MAX_WRITES = 499;
 
   private Calls() {}
 
-  /** Throws the SDK's own exception, from which a transaction decides whether to retry. */
+  /**
+   * Waits for a call's result. On failure it throws the SDK's own exception, from which a
+   * transaction decides whether to retry.
+   */
   public static <T> T await(Future<T> call) {
     return await(call, Duration.ofDays(1));
   }
@@ -63,7 +69,7 @@ public final class Calls {
     }
   }
 
-  /** The same time as Firestore stores it. */
+  /** Converts an instant into Firestore's timestamp. */
   public static Timestamp timestamp(Instant time) {
     return Timestamp.ofTimeSecondsAndNanos(time.getEpochSecond(), time.getNano());
   }

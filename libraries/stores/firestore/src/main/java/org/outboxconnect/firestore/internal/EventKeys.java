@@ -20,7 +20,10 @@ public final class EventKeys {
 
   private EventKeys() {}
 
-  /** It is among the counters, whose IDs are hashes. */
+  /**
+   * The document that switches an outbox's writers to hashed keys. It is stored among the counters,
+   * whose IDs are hashes.
+   */
   public static DocumentReference switchOf(Firestore firestore, String outbox) {
     return firestore.collection(outbox + StoredForm.COUNTERS_SUFFIX).document("spread-keys");
   }

@@ -49,12 +49,12 @@ public class FirestoreCollections implements Definition {
     this.names = names;
   }
 
-  /** The shared state of an outbox. */
+  /** The document that marks an outbox as installed, which is its shared state. */
   public static DocumentReference markerOfOutbox(Firestore firestore, String name) {
     return firestore.collection(name + StoredForm.STATE_SUFFIX).document(StoredForm.STATE_KEY);
   }
 
-  /** A document that no consumer's key can equal. */
+  /** The document that marks the inbox as installed. No consumer's key can equal its ID. */
   public static DocumentReference markerOfInbox(Firestore firestore) {
     return firestore.collection(StoredForm.INBOX).document("outbox-connect");
   }
@@ -106,7 +106,9 @@ public class FirestoreCollections implements Definition {
     store.await(marker.create(Map.<String, Object>of(VERSION, 0, TEXT, "")));
   }
 
-  /** The marker goes last, so that an interrupted removal can be repeated. */
+  /**
+   * Deletes all documents. The marker goes last, so that an interrupted removal can be repeated.
+   */
   @Override
   public void drop() {
     for (String name : names) {

@@ -45,7 +45,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  */
 final class FirestoreEvents extends FirestoreState {
 
-  /** Of the values of an {@code in} filter. */
+  /** The maximum number of values in an {@code in} filter. */
   private static final int MAX_BUCKETS = 30;
 
   private static final int PAGE = 500;
@@ -62,7 +62,10 @@ final class FirestoreEvents extends FirestoreState {
     this.events = firestore.collection(name);
   }
 
-  /** Each query has all given lanes of its buckets, which keeps their events in order. */
+  /**
+   * Divides the buckets into groups, with one query for each. A query has all given lanes of its
+   * buckets, which keeps their events in order.
+   */
   private Stream<Query> inGroups(Set<Integer> buckets, List<Integer> lanes) {
     return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS / lanes.size()).stream()
         .map(
@@ -98,8 +101,9 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * The listeners' index also has the events without a sequence number, and those whose {@code
-   * pending} is no bucket. Values of other types sort before or after the numbers.
+   * Finds the events whose {@code pending} is not a bucket. It uses the listeners' index, which has
+   * those and also the events without a sequence number. Values of other types sort before or after
+   * the numbers.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -122,7 +126,10 @@ final class FirestoreEvents extends FirestoreState {
     return true;
   }
 
-  /** Preconditions keep it from making a published event pending again. */
+  /**
+   * Moves pending events to their held lanes. Preconditions keep it from making a published event
+   * pending again.
+   */
   @Override
   public void hold(List<Item> items, long stateVersion) {
     Calls.inParts(
@@ -149,7 +156,10 @@ final class FirestoreEvents extends FirestoreState {
         .toArray(DocumentReference[]::new);
   }
 
-  /** The groups take turns, so that a backlog in one does not hold up the others. */
+  /**
+   * Reads one page from each query in turn, so that a backlog in one group of buckets does not hold
+   * up the others.
+   */
   private Cursor inTurns(Stream<Query> queries, int pageSize) {
     Deque<Cursor> groups =
         queries
@@ -269,8 +279,8 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * It listens to the newest pending event only, because a listener keeps its whole result in
-   * memory.
+   * Signals new events through snapshot listeners. Each listens to the newest pending event only,
+   * because a listener keeps its whole result in memory.
    */
   @Override
   public void watch(Runnable signal) throws InterruptedException {

@@ -42,7 +42,7 @@ public final class FirestoreProvider extends DocumentProvider {
   }
 
   /**
-   * Creates a client of its own.
+   * Creates a client that is not shared with other callers.
    *
    * @param emulator {@code host:port}, which gets no real credentials; null for Google's service
    */

@@ -92,8 +92,9 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
   }
 
   /**
-   * Commits the batch with a change of the state, unless that has another version. It uses a
-   * precondition instead of a transaction, whose lock a frozen relay would keep.
+   * Commits the batch together with a change of the state, and returns false if the state has
+   * another version. It uses a precondition instead of a transaction, whose lock a frozen relay
+   * would keep.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());

@@ -11,8 +11,8 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * The pages of a query. Without a fixed time, an event could commit behind the cursor, and its
- * successor appear on the next page.
+ * Reads a query page by page. For a snapshot, it reads all pages at the time of the first. Without
+ * a fixed time, an event could commit behind the cursor, and its successor appear on the next page.
  */
 final class Pages implements Cursor {
   private final FirestoreStore store;
