@@ -16,7 +16,10 @@ import org.outboxconnect.relay.store.StoreSession.Share;
  */
 final class BucketLocks {
 
-  /** Released connectors use the same keys. They have 64 bits, so nobody picks them by chance. */
+  /**
+   * Applies a lock function to each bucket. The keys are the same as in released connectors. They
+   * have 64 bits, so nobody picks them by chance.
+   */
   private static final String BUCKETS =
       "SELECT bucket FROM unnest(?::integer[]) AS bucket WHERE %s(hashtextextended(?, bucket))";
 
@@ -78,7 +81,11 @@ final class BucketLocks {
         connection, "SELECT pg_advisory_lock_shared(hashtext(?), ?::integer)", key, destination);
   }
 
-  /** It detects a pooler too, because the owner of all buckets never asks for its share. */
+  /**
+   * Returns the destinations that other sessions have declared, each with a relay's name. It also
+   * detects a transaction pooler, because the owner of all buckets never calls {@link #share},
+   * which would.
+   */
   Map<Integer, String> destinations() throws SQLException {
     record Lock(int destination, String instance, boolean isOwn) {}
     List<Lock> locks =

@@ -6,6 +6,6 @@ import java.sql.SQLException;
 /** Opens connections that belong to the caller, who may change their settings. */
 public interface Connections {
 
-  /** Opens one in autocommit. */
+  /** Opens a connection in autocommit mode. */
   Connection open() throws SQLException;
 }

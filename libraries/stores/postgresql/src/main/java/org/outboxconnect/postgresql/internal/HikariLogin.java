@@ -17,7 +17,10 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
     this.pool = pool;
   }
 
-  /** Empty if the data source is no such pool, or gets its connections or user from elsewhere. */
+  /**
+   * Returns a supplier of the pool's login. Empty if the data source is not a HikariCP pool for
+   * PostgreSQL, or gets its connections or user from elsewhere.
+   */
   static Optional<Supplier<UrlEndpoint.Login>> of(DataSource dataSource) {
     return poolOf(dataSource).map(pool -> new HikariLogin(dataSource, pool));
   }
@@ -43,7 +46,10 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
     return Optional.of(pool);
   }
 
-  /** A proxy, such as that of a refresh scope, closes its pool and creates one with a new login. */
+  /**
+   * Returns the pool's current login. If the pool is closed, it looks for a new one, because a
+   * proxy, such as that of a refresh scope, closes its pool and creates one with a new login.
+   */
   @Override
   public UrlEndpoint.Login get() {
     HikariDataSource current = pool;

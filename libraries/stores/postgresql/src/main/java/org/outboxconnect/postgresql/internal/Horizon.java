@@ -9,17 +9,20 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Up to which position no further row can appear. Positions are given out before transactions
- * commit, so that a smaller one can come after a larger one.
+ * Tracks the position up to which no further row can appear. Positions are assigned before
+ * transactions commit, so a smaller one can become visible after a larger one.
  *
- * <p>Whoever inserts holds a lock on the table from before it gets its position until after its
- * commit can be seen. So: note the last position that was given out, then who holds such a lock.
- * When all of them have ended, nothing up to that position is open any more. Transactions that only
- * read, or write elsewhere, don't count, however old they are.
+ * <p>A transaction that inserts holds a lock on the table from before it gets its position until
+ * after its commit is visible. So this class reads the last assigned position, and then the
+ * transactions that hold such a lock. When all of them have ended, no row up to that position is
+ * uncommitted. Transactions that only read, or write elsewhere, don't count, however old they are.
  */
 final class Horizon {
 
-  /** In PostgreSQL, what a prepared transaction holds is held by no process. */
+  /**
+   * The prefix of {@code virtualtransaction} in the locks of a prepared transaction, which no
+   * process holds.
+   */
   private static final String PREPARED = "-1/";
 
   private final Connection connection;
@@ -53,7 +56,7 @@ final class Horizon {
     writers = Set.of();
   }
 
-  /** Moves it if the writers have ended. */
+  /** Advances the position if the transactions that were writing have ended. */
   void advance() throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(query)) {
       statement.execute(); // the first query has ended before the second begins
@@ -61,14 +64,14 @@ final class Horizon {
       statement.getMoreResults();
       Set<String> now =
           new HashSet<>(Queries.map(statement.getResultSet(), row -> row.getString(1)));
-      // While one is being prepared, its locks pass from its process to no process.
+      // While a transaction is being prepared, its locks pass from its process to no process.
       boolean prepared = now.stream().anyMatch(writer -> writer.startsWith(PREPARED));
       if (now.isEmpty()) {
         position = last;
       } else if (!prepared && Collections.disjoint(writers, now)) {
         position = candidate;
       } else {
-        return; // the same candidate goes on waiting
+        return; // keep waiting with the same candidate
       }
       candidate = last;
       writers = now;

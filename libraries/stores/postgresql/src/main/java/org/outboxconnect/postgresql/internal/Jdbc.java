@@ -16,8 +16,9 @@ public final class Jdbc {
   private static final Logger LOG = LoggerFactory.getLogger(Jdbc.class);
 
   /**
-   * Login, database, syntax or privilege, feature, data, corruption, a trigger's exception, a NOT
-   * NULL or CHECK constraint, and a missing WAL file.
+   * Matches the SQLSTATEs that a retry does not fix: errors of login, database, syntax or
+   * privilege, feature or data, corruption, a trigger's exception, a NOT NULL or CHECK constraint,
+   * and a missing WAL file.
    */
   private static final String PERMANENT_STATES = "(28|3D|42|0A|22|XX|P0).*|23502|23514|58P01";
 
@@ -51,7 +52,7 @@ public final class Jdbc {
     Queries.run(connection, "SELECT pg_catalog.set_config('lock_timeout', ?, false)", timeout);
   }
 
-  /** The first column of each row, without nulls. */
+  /** Runs a query, and returns the first column of each row, without nulls. */
   static List<String> texts(Connection connection, String sql, Object... parameters)
       throws SQLException {
     return Queries.query(connection, sql, row -> Optional.ofNullable(row.getString(1)), parameters)
@@ -60,7 +61,7 @@ public final class Jdbc {
         .toList();
   }
 
-  /** Never fails, because a connection that is gone holds nothing. */
+  /** Closes a connection and ignores a failure, because a connection that is gone holds nothing. */
   public static void close(Connection connection) {
     try {
       connection.close();

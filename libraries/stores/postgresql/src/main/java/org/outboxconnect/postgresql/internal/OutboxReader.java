@@ -21,9 +21,9 @@ final class OutboxReader {
       "to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"')";
 
   /**
-   * The text is made once, and measured here, so that a batch of large payloads ends early. The
-   * condition on {@code wal} evaluates it after the snapshot and before the scan, which can itself
-   * write WAL by pruning a page.
+   * Reads a batch of rows. It renders each payload as text once, and measures it in the query, so
+   * that a batch of large payloads ends early. The condition on {@code wal} makes PostgreSQL read
+   * the LSN after the snapshot and before the scan, which can itself write WAL by pruning a page.
    */
   private static final String ROWS =
       """
@@ -49,7 +49,8 @@ final class OutboxReader {
       """;
 
   /**
-   * Each subquery runs once, and is then asked by hash or by halving, however long its array is.
+   * The condition for new rows that may be sent. Each subquery runs once, and is then searched by
+   * hash or by binary search, however long its array is.
    */
   private static final String SENDABLE =
       """
@@ -60,12 +61,16 @@ final class OutboxReader {
       """
           .formatted(BucketLocks.bucketOf("aggregate_id"));
 
-  /** IS TRUE prevents a join, which could start by reading all unpublished rows. */
+  /**
+   * The condition for rows that are given by position and ID. IS TRUE prevents a join, which could
+   * start by reading all unpublished rows.
+   */
   private static final String CHOSEN =
       "position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE";
 
   /**
-   * So many rows at first, and twice as many after each batch that wasn't cut: all are rendered.
+   * The row limit of the first query. It doubles after each batch that was not cut short by its
+   * size. It starts low, because PostgreSQL renders all rows up to the limit.
    */
   private static final int FEW = 100;
 
@@ -95,7 +100,9 @@ final class OutboxReader {
             ROWS.formatted(created, table.name(), CHOSEN, maxBytes, maxEventBytes, wal));
   }
 
-  /** The next events beyond a position, apart from those that SQL can tell to be excluded. */
+  /**
+   * Reads the next events after a position, apart from those that the SQL condition can exclude.
+   */
   Rows read(long after, Query query, Collection<Event> skipped) throws SQLException {
     int wanted = Math.min(limit, query.limit());
     sendable.setLong(1, after);
@@ -116,12 +123,15 @@ final class OutboxReader {
     return new Rows(rows, rows.size() < wanted && !isCut);
   }
 
-  /** Never less than PostgreSQL has counted, so that no end is taken for the last. */
+  /**
+   * Estimates the size of rows, never below what PostgreSQL has counted, so that a batch that was
+   * cut short is not mistaken for the last one.
+   */
   private static long bytesOf(List<EventRow> rows) {
     return 3 * rows.stream().mapToLong(EventRow::characters).sum();
   }
 
-  /** Those of these rows that are unpublished still. */
+  /** Reads the rows of those of these events that are still unpublished. */
   List<EventRow> read(List<Event> events) throws SQLException {
     if (events.isEmpty()) {
       return List.of();
@@ -160,7 +170,7 @@ final class OutboxReader {
             eventOf(row), row.getString(5), row.getString(6), row.getString(7), row.getString(8));
   }
 
-  /** From the first four columns. */
+  /** Reads an event's identity from the first four columns. */
   static Event eventOf(ResultSet row) throws SQLException {
     return new Event(row.getLong(1), row.getString(2), row.getString(3), row.getString(4));
   }

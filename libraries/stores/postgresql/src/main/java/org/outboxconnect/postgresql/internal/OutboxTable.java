@@ -8,16 +8,14 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
- * The outbox table of one database. Names are quoted and qualified, ready for SQL.
- *
- * @param oid the table's, which names its locks and notifications
+ * @param oid the table's OID, which names its locks and notifications
  * @param name the table
- * @param sequence what numbers its positions; null if there is none
+ * @param sequence the sequence that numbers its positions; null if there is none
  * @param parked the table of its parked events
  */
 record OutboxTable(long oid, String name, @Nullable String sequence, String parked) {
 
-  // pg_get_serial_sequence fails on a missing column, which is for TableCheck to tell.
+  // pg_get_serial_sequence fails on a missing column, which is for TableCheck to report.
   private static final String FIND =
       """
       SELECT class.oid::bigint, format('%I.%I', home.nspname, class.relname),
@@ -31,7 +29,8 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Beside another installation, it could be another service's. Without the privilege on that
+   * Returns a row if our own schema holds the only installation, and the role may use it. Beside
+   * another installation, its outbox could be another service's. Without the privilege on that
    * schema, {@code to_regclass} would fail.
    */
   private static final String MAY_USE_OWN_SCHEMA =
@@ -41,8 +40,9 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Empty if there is no such table. An adopted table stands for the outbox that it feeds. The
-   * default name also finds the outbox in our own schema, if that is the only installation.
+   * Finds the configured table; empty if there is none. An adopted table stands for the outbox that
+   * it feeds. The default name also finds the outbox in our own schema, if that is the only
+   * installation.
    */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
     Optional<OutboxTable> named = read(connection, configured);

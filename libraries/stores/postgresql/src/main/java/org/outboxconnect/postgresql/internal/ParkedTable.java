@@ -9,7 +9,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 
-/** The rows of events that can't be published, which others read and release. */
+/** The relay's access to the table of parked events, whose rows operators read and release. */
 final class ParkedTable {
 
   private static final String NONE = "0";
@@ -51,7 +51,7 @@ final class ParkedTable {
     this.delete = "DELETE FROM %s WHERE event_id = ANY (?)".formatted(table.parked());
   }
 
-  /** The rows of our buckets whose events are unpublished. */
+  /** Loads the entries of these buckets whose events are still unpublished. */
   List<Parked> load(Set<Integer> buckets) throws SQLException {
     return Queries.query(
         connection,
@@ -65,13 +65,14 @@ final class ParkedTable {
         connection.createArrayOf("integer", buckets.toArray()));
   }
 
-  /** Inserts or updates the row. */
+  /** Inserts or updates the entry of a parked event. */
   int save(Parked parked, String reason) throws SQLException {
     return Queries.run(
         connection,
         save,
         parked.event().id(),
-        // NULL only without our constraints, which the row of the event says as well.
+        // These are null only in an outbox without our constraints, where the event's own row shows
+        // that too.
         String.valueOf(parked.event().aggregateType()),
         String.valueOf(parked.event().aggregateId()),
         reason,

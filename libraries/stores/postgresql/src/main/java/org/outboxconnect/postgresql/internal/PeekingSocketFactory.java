@@ -17,7 +17,7 @@ import javax.net.SocketFactory;
  */
 public final class PeekingSocketFactory extends SocketFactory {
 
-  /** A read with this time-out doesn't wait at all. */
+  /** The timeout of the driver's peek. A read with this timeout doesn't wait at all. */
   public static final int PEEK_MILLIS = 1;
 
   private static final ThreadLocal<PeekingSocket> EMPTY = new ThreadLocal<>();
@@ -72,7 +72,10 @@ public final class PeekingSocketFactory extends SocketFactory {
     return socket.awaitBytes(maxMillis);
   }
 
-  /** Thrown for every empty peek, so it has no stack trace. */
+  /**
+   * Signals that a peek found no bytes. It is thrown for every empty peek, so it has no stack
+   * trace.
+   */
   private static final class NoBytes extends SocketTimeoutException {
     private static final long serialVersionUID = 1;
 
@@ -82,7 +85,10 @@ public final class PeekingSocketFactory extends SocketFactory {
     }
   }
 
-  /** TLS is layered on top of it, and passes timeouts and reads down. */
+  /**
+   * A buffering socket whose peek does not wait. TLS is layered on top of it, and passes timeouts
+   * and reads down.
+   */
   private static final class PeekingSocket extends Socket {
     private final byte[] buffer = new byte[65_536];
     private int position;

@@ -14,8 +14,8 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.postgresql.PGConnection;
 
 /**
- * Borrows from a data source whose login the relay cannot read. Closing such a connection aborts
- * it, so that its locks and settings never reach the application.
+ * Borrows connections from a data source whose login the relay cannot read. Closing such a
+ * connection aborts it, so that its locks and settings never reach the application.
  */
 final class PoolEndpoint implements Endpoint {
 
@@ -48,7 +48,10 @@ final class PoolEndpoint implements Endpoint {
     }
   }
 
-  /** On another thread, because some pools wait without limit. */
+  /**
+   * Fails unless the pool can lend a second connection. It borrows on another thread, because some
+   * pools wait without limit.
+   */
   private void requireSpare() throws SQLException {
     if (hasSpare) {
       return;

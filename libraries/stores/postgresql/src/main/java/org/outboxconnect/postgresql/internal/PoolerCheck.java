@@ -7,7 +7,10 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.StoreSettings;
 import org.postgresql.PGConnection;
 
-/** Tells a pooler from a proxy that gives each connection its own server session. */
+/**
+ * Detects a pooler, and distinguishes it from a proxy that gives each connection its own server
+ * session.
+ */
 final class PoolerCheck {
 
   private static final Problem CONNECTOR =
@@ -20,7 +23,7 @@ final class PoolerCheck {
           Problem.HOST,
           "Found a pooler that shares server sessions. The relay needs its own session to hold its locks. [Hint: give the relay the URL of the server or its direct endpoint, in Spring Boot with outbox.relay.url; the application may keep using the pooler]");
 
-  /** A busy pooler can return the same backend by chance. */
+  /** How often the backends are compared. A busy pooler can return the same backend by chance. */
   private static final int ROUNDS = 5;
 
   private static final String BACKEND = "SELECT pg_backend_pid()";
@@ -33,7 +36,10 @@ final class PoolerCheck {
     return endpoint.instance() == null ? CONNECTOR : EMBEDDED;
   }
 
-  /** Poolers and some proxies announce their own process ID, so a mismatch is only a suspicion. */
+  /**
+   * Whether the connection goes through a pooler. Poolers and some proxies announce their own
+   * process ID, so a mismatch only leads to further checks.
+   */
   static boolean isPooled(Connection connection, Endpoint endpoint, StoreSettings settings)
       throws SQLException {
     int backend = number(connection, BACKEND);

@@ -27,9 +27,10 @@ import org.slf4j.LoggerFactory;
 public final class PostgresSession implements StoreSession {
 
   /**
-   * By the rows' ids as well: after a TRUNCATE another event may have the position. IS TRUE keeps
-   * them from becoming a join, which could begin with all unpublished rows. The setting lets the
-   * table skip its rules.
+   * Marks events as published. It matches IDs as well as positions, because another event may have
+   * the position after a TRUNCATE. IS TRUE keeps the IDs from becoming a join, which could begin
+   * with all unpublished rows. The setting {@code outbox.marking} lets the table skip its
+   * validation rules.
    */
   private static final String MARK =
       """
@@ -39,23 +40,30 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * A commit waits for the disk and for synchronous standbys only if its transaction wrote WAL. A
-   * write that is rolled back to a savepoint counts, and logical decoding discards it.
+   * Forces a synchronous commit without changing any data. A commit waits for the disk and for
+   * synchronous standbys only if its transaction wrote WAL. A write that is rolled back to a
+   * savepoint counts, and logical decoding discards it.
    */
   private static final String FLUSH = "BEGIN; SAVEPOINT flush; %s; ROLLBACK TO flush; COMMIT";
 
-  /** It needs no table, so no lock can delay it. */
+  /**
+   * The preferred write for {@link #FLUSH}: a logical decoding message. It needs no table, so no
+   * lock can delay it.
+   */
   private static final String WRITE_MESSAGE =
       "SELECT pg_catalog.pg_logical_emit_message(true, 'outbox-flush', '')";
 
-  /** For a role that may not write messages. */
+  /** The write for {@link #FLUSH} if the role may not write logical decoding messages. */
   private static final String WRITE_ROW =
       """
       INSERT INTO %s (event_id, aggregate_type, aggregate_id, reason, state)
       VALUES (gen_random_uuid(), '', '', '', 'parked')
       """;
 
-  /** While events are held back, because reading from the first position passes over them all. */
+  /**
+   * While events are held back, only one in this many checks rewinds the scan, because reading from
+   * the first position passes over all of those events.
+   */
   private static final int CHECKS_PER_REWIND = 60;
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresSession.class);
@@ -90,10 +98,14 @@ public final class PostgresSession implements StoreSession {
     this.renewal = new Renewal(store.settings.sessionTimeout(), this::keepAlive);
   }
 
-  /** The driver serializes the statements of the two threads. */
+  /**
+   * Keeps the session from timing out. It runs on the renewal's thread, and the driver serializes
+   * the statements of the two threads.
+   */
   private void keepAlive() throws SQLException {
     Queries.run(connection, "SELECT 1");
-    // The driver would collect them without limit while the task is not polled.
+    // Take the notifications, or the driver would collect them without limit while the task is not
+    // polled.
     if (connection.unwrap(PGConnection.class).getNotifications().length > 0) {
       notified.set(true);
     }
@@ -141,7 +153,8 @@ public final class PostgresSession implements StoreSession {
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }
           if (store.settings.listens()) {
-            // The query will see their events, and the driver would keep them all.
+            // Discard the notifications: the query will see their events, and the driver would keep
+            // them all.
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
@@ -172,13 +185,19 @@ public final class PostgresSession implements StoreSession {
     return scan.hasReached(event.position());
   }
 
-  /** The statement that follows a read proves that the session, and so its locks, still exist. */
+  /**
+   * Whether the rows of the last read are durable. Ownership needs no further proof: the statement
+   * that follows a read shows that the session, and so its locks, still exist.
+   */
   @Override
   public boolean isConfirmed() {
     return scan.isDurable();
   }
 
-  /** A synchronous commit also makes durable what others have committed without waiting. */
+  /**
+   * Marks events as published. A confirmation is a synchronous commit, which also makes durable
+   * what others have committed without waiting.
+   */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
     int marked = events.isEmpty() ? 0 : call(() -> update(connection, events));
@@ -265,13 +284,16 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public boolean awaitCommit(long maxMillis) throws StoreException {
-    // 0 would wait forever, and a peek not at all.
+    // A timeout of 0 would wait forever, and that of a peek would not wait at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, maxMillis);
     return notified.getAndSet(false)
         || call(() -> connection.unwrap(PGConnection.class).getNotifications(millis).length > 0);
   }
 
-  /** After a missing object or privilege, the table check has the better message. */
+  /**
+   * Runs an operation and translates its failure. If an object or a privilege is missing, it first
+   * runs the table check, which has the better message.
+   */
   private <T> T call(Operation<T> operation) throws StoreException {
     return translated(
         () -> {

@@ -13,7 +13,10 @@ import org.outboxconnect.relay.store.StoreSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An outbox table. Advisory locks own its buckets, and {@code published_at} marks its events. */
+/**
+ * The store for an outbox table in PostgreSQL. Sessions own buckets through advisory locks, and
+ * mark events in {@code published_at}.
+ */
 public final class PostgresStore implements OutboxStore {
 
   /** How often a session checks the table, and reads it from its first position. */
@@ -28,7 +31,7 @@ public final class PostgresStore implements OutboxStore {
   private final Reports reports;
 
   /**
-   * Does not connect yet.
+   * Creates the store without connecting.
    *
    * @param carriesBytes whether the host can send binary payloads and tombstones
    */
@@ -109,7 +112,10 @@ public final class PostgresStore implements OutboxStore {
     }
   }
 
-  /** Lets writers switch before Connect reports the task as running. A session registers again. */
+  /**
+   * Registers the relay if possible, so that writers switch to it before Connect reports the task
+   * as running. Each session registers again.
+   */
   public void tryToRegister() {
     try (Connection connection = endpoint.open()) {
       Optional<OutboxTable> table = OutboxTable.find(connection, settings.table());

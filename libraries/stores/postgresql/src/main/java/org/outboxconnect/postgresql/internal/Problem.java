@@ -15,11 +15,11 @@ public record Problem(String key, String text) {
   static final String TABLE = "table";
   static final String NOTIFY = "notify.enabled";
 
-  /** PgBouncer refuses settings of a session, which it can't keep. */
+  /** The hint for a protocol violation. PgBouncer refuses session settings, which it can't keep. */
   private static final String POOLER =
       " [Hint: if that is a pooler, give the host and port of the server itself]";
 
-  /** What a failed attempt to connect, or a refused statement, says. */
+  /** Converts a failed attempt to connect, or a refused statement, into a problem. */
   static Problem of(SQLException failure) {
     if (failure instanceof UnusableTableException unusable) {
       return unusable.problem();
@@ -43,7 +43,8 @@ public record Problem(String key, String text) {
   }
 
   /**
-   * The same for the engine. The driver's exception stays out of it, because it may quote a row.
+   * Converts a failure into the engine's exception. The driver's exception is not attached, because
+   * it may quote a row.
    */
   static StoreException failureOf(SQLException failure) {
     StoreException.Kind kind;

@@ -17,7 +17,10 @@ final class RelayRegistration {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayRegistration.class);
 
-  /** The owner is checked because any role could create a function with this name. */
+  /**
+   * Finds the schemas that have one of our functions. The owner is checked because any role could
+   * create a function with this name.
+   */
   private static final String HOMES =
       """
       SELECT pronamespace::regnamespace::text FROM pg_proc
@@ -28,7 +31,8 @@ final class RelayRegistration {
           .formatted(Installations.CONTAIN_FUNCTION);
 
   /**
-   * A slot serves an unregistered outbox if it has the outbox's name, and the table is published.
+   * Finds the slot through which CDC relays an outbox. If no relay is registered, a slot counts if
+   * it has the name that the registry gives for the outbox, and the table is published.
    */
   private static final String SERVED_BY_CDC =
       """
@@ -49,8 +53,8 @@ final class RelayRegistration {
   }
 
   /**
-   * Does the same, but skips this round if a table is locked. Reading and marking need none of the
-   * tables that registering uses, so they continue meanwhile.
+   * Registers again, but skips this round if a table is locked. Reading and marking need none of
+   * the tables that registering uses, so they continue meanwhile.
    */
   void renewUnlessLocked(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {
@@ -82,10 +86,11 @@ final class RelayRegistration {
     return topics;
   }
 
-  /** Returns the warnings. */
+  /** Registers the relay, and returns the warnings. */
   static List<String> register(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {
-    // One property starts an embedded relay, which is too little to take an outbox from CDC.
+    // A single property starts an embedded relay, and that must not suffice to take an outbox away
+    // from CDC.
     boolean isEmbedded = store.endpoint.instance() != null;
     List<String> homes = Jdbc.texts(connection, HOMES, "outbox_polling_register", table.oid());
     List<String> warnings = new ArrayList<>();

@@ -18,13 +18,19 @@ public final class Reports extends PendingErrors {
 
   private static final int NETWORK_TIMEOUT_MILLIS = 10_000;
 
-  /** The lock timeout is below deadlock_timeout, so that the relay never loses against a report. */
+  /**
+   * The settings of a reporting session. The lock timeout is below deadlock_timeout, so that a
+   * deadlock with a report never aborts the relay's transaction.
+   */
   private static final SessionSettings SESSION =
       SessionSettings.BOOKKEEPING
           .with("application_name", "outbox-reports")
           .with("lock_timeout", Jdbc.PERIODIC_LOCK_TIMEOUT);
 
-  /** The owner is checked because any role could create a function with this name. */
+  /**
+   * Finds the schemas that have {@code outbox_relay_report}. The owner is checked because any role
+   * could create a function with this name.
+   */
   private static final String HOMES =
       """
       SELECT DISTINCT pronamespace::regnamespace::text FROM pg_proc
@@ -49,7 +55,7 @@ public final class Reports extends PendingErrors {
   private volatile long outbox;
 
   /**
-   * Does not connect yet.
+   * Creates a collector without connecting.
    *
    * @param slot null for the polling relay, which calls {@link #setOutbox}
    */
@@ -63,7 +69,10 @@ public final class Reports extends PendingErrors {
     outbox = oid;
   }
 
-  /** Never throws. What cannot be written stays for the next call. */
+  /**
+   * Writes the pending counts. It never throws: counts that cannot be written stay for the next
+   * call.
+   */
   public void write() {
     write(this::store);
   }

@@ -60,15 +60,16 @@ final class SequenceWatch {
   }
 
   /**
-   * Whether the WAL was durable up to the LSN of the last {@link #wasReset}. Never with a
-   * synchronous standby, which may still lack what is flushed here.
+   * Whether the WAL was durable up to the LSN of the last {@link #wasReset}. It is always false
+   * with a synchronous standby, which may still lack what is flushed here.
    */
   boolean isFlushed() {
     return isFlushed;
   }
 
   /**
-   * Some managed servers refuse the WAL functions. A lost connection fails the next statement too.
+   * Whether the session may call the WAL functions, which some managed servers refuse. A lost
+   * connection also gives false, but then the next statement fails too.
    */
   static boolean hasWalFunctions(Connection connection) {
     try {

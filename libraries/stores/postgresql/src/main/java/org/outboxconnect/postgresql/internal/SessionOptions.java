@@ -10,7 +10,7 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 /** The server and driver settings of a polling relay's connections. */
 public final class SessionOptions {
 
-  /** Reading and marking wait for as long as a lock lasts. */
+  /** No lock timeout: reading and marking wait for as long as a lock lasts. */
   static final String LOCK_TIMEOUT = "0";
 
   private static final int CONNECT_SECONDS = 10;
@@ -19,9 +19,10 @@ public final class SessionOptions {
   private static final int SOCKET_SECONDS = 30;
 
   /**
-   * The server notices a vanished host within 25 seconds, which frees its locks. Plans are made
-   * once, because planning takes five times as long as reading a few events. They use the index on
-   * position, whatever the statistics say about a table that was empty a minute ago.
+   * The settings that every session has. With the keepalives, the server notices a vanished host
+   * within 25 seconds, which frees its locks. Plans are made once, because planning takes five
+   * times as long as reading a few events. They use the index on position, whatever the statistics
+   * say about a table that was empty a minute ago.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE
@@ -51,7 +52,7 @@ public final class SessionOptions {
     properties.setProperty("loginTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(SOCKET_SECONDS));
     properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty("logServerErrorDetail", "false"); // it may contain a row
+    properties.setProperty("logServerErrorDetail", "false"); // the detail may contain a row
     if (listens) {
       properties.setProperty("socketFactory", PeekingSocketFactory.class.getName());
     }
@@ -63,7 +64,10 @@ public final class SessionOptions {
     return settings(sessionTimeout).startupOptions();
   }
 
-  /** Sets them in an open session, which must not be a pooler's. */
+  /**
+   * Applies the server's settings to an open session, which must not be a pooler's. Fails on a
+   * standby.
+   */
   static void apply(Connection connection, Duration sessionTimeout, String application)
       throws SQLException {
     connection.setNetworkTimeout(Runnable::run, SOCKET_SECONDS * 1_000);
@@ -74,8 +78,9 @@ public final class SessionOptions {
   }
 
   /**
-   * The kernel of a frozen host still answers TCP keepalives. These timeouts end its session,
-   * whether the server is waiting for a statement or for the relay to read a result.
+   * Adds the session timeouts to the fixed settings. They end the session of a frozen host, whose
+   * kernel still answers TCP keepalives, whether the server is waiting for a statement or for the
+   * relay to read a result.
    */
   private static SessionSettings settings(Duration sessionTimeout) {
     String millis = Long.toString(sessionTimeout.toMillis());

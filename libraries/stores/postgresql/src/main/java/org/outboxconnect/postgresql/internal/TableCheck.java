@@ -12,7 +12,7 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * Whether the database has all that the relay needs, checked at validation, at each start and
+ * Checks that the database has all that the relay needs. It runs at validation, at each start and
  * periodically.
  */
 final class TableCheck {
@@ -26,7 +26,7 @@ final class TableCheck {
       "[Hint: grant the login role %s; if it has that role, run outboxctl install or schema/admin/1_roles.sql]"
           .formatted(Installations.role("poller"));
 
-  /** Conditions on the table, whose oid is the only parameter; each row that comes is a problem. */
+  /** Returns one row for each problem of the table, whose OID is the only parameter. */
   private static final String PROBLEMS =
       """
       WITH needed (name) AS (VALUES ('position'), ('id'), ('aggregate_type'), ('aggregate_id'),
@@ -81,7 +81,7 @@ final class TableCheck {
     this.table = table;
   }
 
-  /** Empty if the table is usable. */
+  /** Returns the table's problems; none if it is usable. */
   static List<Problem> problems(Connection connection, StoreSettings settings) throws SQLException {
     Optional<OutboxTable> table = OutboxTable.find(connection, settings.table());
     if (table.isEmpty()) {

@@ -30,7 +30,10 @@ final class TableScan {
 
   private static final Logger LOG = LoggerFactory.getLogger(TableScan.class);
 
-  /** The horizon reads pg_locks, which is too expensive for every query of a backlog. */
+  /**
+   * The minimum time between two updates of the horizon. An update reads pg_locks, which is too
+   * expensive for every query of a backlog.
+   */
   private static final long HORIZON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final OutboxTable table;
@@ -42,10 +45,10 @@ final class TableScan {
   /** The events of unavailable partitions that are not yet settled. SQL cannot recognize them. */
   private final List<Event> skipped = new ArrayList<>();
 
-  /** All rows up to here have been read, and no further one can appear among them. */
+  /** The position up to which all rows have been read, and no further row can appear. */
   private long settled = Long.MIN_VALUE;
 
-  /** All rows that were visible up to here have been read once. */
+  /** The position up to which all rows that were visible have been read once. */
   private long reached = Long.MIN_VALUE;
 
   private long lastRead = Long.MIN_VALUE;
@@ -59,7 +62,7 @@ final class TableScan {
     this.reader = new OutboxReader(connection, table, settings, readsWal);
   }
 
-  /** Empty if the sequence was reset. */
+  /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
     // Events that are held back count too, although no query has returned them.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
@@ -70,7 +73,8 @@ final class TableScan {
     List<EventRow> retries = reader.read(query.retries());
     OutboxReader.Rows found =
         query.limit() == 0 ? new OutboxReader.Rows(List.of(), true) : readNewRows(query);
-    // After the queries: a reset just before them makes them miss the first of the new rows.
+    // Check after the queries, because a reset just before them makes them miss the first of the
+    // new rows.
     if (sequence.wasReset(reader.walEnd())) {
       LOG.info("The sequence of {} was reset; reading from the start", table.name());
       horizon.reset();
@@ -112,12 +116,15 @@ final class TableScan {
     return position <= reached;
   }
 
-  /** The next query starts at the first position. */
+  /** Makes the next query start at the first position. */
   void rewind() {
     settled = Long.MIN_VALUE;
   }
 
-  /** The same when rows that were excluded may be sent, so that no retry overtakes them. */
+  /**
+   * Rewinds, and also resets what has been reached, so that no retry is sent ahead of earlier rows.
+   * Call it when rows that were excluded may be sent.
+   */
   void rescan() {
     rewind();
     reached = Long.MIN_VALUE;

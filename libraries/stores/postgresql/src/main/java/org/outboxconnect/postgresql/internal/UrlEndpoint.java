@@ -28,7 +28,7 @@ final class UrlEndpoint implements Endpoint {
     }
   }
 
-  /** Asked for each connection, because passwords rotate. */
+  /** Supplies the login. It is called for each connection, because passwords rotate. */
   private final Supplier<Login> logins;
 
   private final String instance;
