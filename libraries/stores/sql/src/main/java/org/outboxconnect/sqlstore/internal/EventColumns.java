@@ -19,12 +19,12 @@ record EventColumns(Table outbox, long maxBytes) {
     return "position, id, aggregate_type, " + upTo(sql, "aggregate_id", maxBytes);
   }
 
-  /** From the first four columns. */
+  /** Reads an event's identity from the first four columns. */
   static Event event(ResultSet row) throws SQLException {
     return new Event(row.getLong(1), row.getString(2), row.getString(3), row.getString(4));
   }
 
-  /** A text, or NULL if it is longer. */
+  /** SQL for a column's value, or for NULL if the value is longer than {@code bytes}. */
   static String upTo(Sql sql, String column, long bytes) {
     return "CASE WHEN %s <= %s THEN %s END".formatted(sql.dialect().bytesOf(column), bytes, column);
   }
@@ -35,7 +35,10 @@ record EventColumns(Table outbox, long maxBytes) {
         + " WHERE published_at IS NULL";
   }
 
-  /** A condition for their positions. One range costs the database less than a list. */
+  /**
+   * A condition that matches the positions of these events. Consecutive positions become one range,
+   * which costs the database less than a list.
+   */
   static String positionsOf(List<Event> events) {
     List<Long> positions = events.stream().map(Event::position).sorted().distinct().toList();
     long first = positions.get(0);

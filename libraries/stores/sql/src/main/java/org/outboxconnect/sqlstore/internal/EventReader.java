@@ -22,7 +22,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 /** Reads the content of the events that a {@link Scan} has chosen, up to the size of a batch. */
 final class EventReader {
 
-  /** The row is null if it was too long for its share of the batch. */
+  /** An event's size and its row. The row is null if it was too long for its share of the batch. */
   private record Measured(long bytes, @Nullable EventRow row) {}
 
   /** The rows of the first {@code covered} events, unless they are published or gone. */
@@ -33,7 +33,10 @@ final class EventReader {
   private volatile Scan scan;
   private long cursor = Scan.START;
 
-  /** Doubles after each batch that fits. It limits how many payloads are measured in vain. */
+  /**
+   * The maximum number of events in the next read. It doubles after each batch that fits, and
+   * limits how many payloads are measured in vain.
+   */
   private int limit = 100;
 
   EventReader(EventColumns columns, StoreSettings settings) {
@@ -42,7 +45,7 @@ final class EventReader {
     this.scan = new TableScan(columns);
   }
 
-  /** An upgrade can add them while the relay runs. */
+  /** Switches between the two kinds of scan. An upgrade can add the lanes while the relay runs. */
   void useLanes(boolean exist) {
     if (exist != hasLanes()) {
       scan = exist ? new LaneScan(columns.outbox(), columns) : new TableScan(columns);
@@ -50,7 +53,7 @@ final class EventReader {
     }
   }
 
-  /** Thread-safe. */
+  /** Whether this reader scans by lanes. Thread-safe. */
   boolean hasLanes() {
     return scan instanceof LaneScan;
   }
@@ -82,7 +85,10 @@ final class EventReader {
     return new Batch(retries, content.rows, found.isLast() && !isCut, found.heldBack());
   }
 
-  /** One query measures all events and loads the short ones. A second loads the others that fit. */
+  /**
+   * Loads the content of as many events as fit into a batch. One query measures all events and
+   * loads the short ones. A second loads the others that fit.
+   */
   private Content content(Sql sql, List<Event> events) throws SQLException {
     long share =
         Math.min(settings.maxEventBytes(), settings.maxBatchBytes() / Math.max(1, events.size()));
@@ -110,7 +116,10 @@ final class EventReader {
     return new Content(rows, covered);
   }
 
-  /** By ID, because another event may have taken a position. */
+  /**
+   * Measures events, and loads those of up to {@code maxBytes}. Rows are matched by ID, because
+   * another event may have taken a position.
+   */
   private Map<String, Measured> load(Sql sql, List<Event> events, long maxBytes)
       throws SQLException {
     Map<String, Measured> found = new HashMap<>();

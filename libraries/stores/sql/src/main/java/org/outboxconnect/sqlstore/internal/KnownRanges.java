@@ -37,12 +37,12 @@ final class KnownRanges {
     }
   }
 
-  /** The number of events in them. */
+  /** The number of events in the ranges. */
   int size() {
     return size;
   }
 
-  /** Conditions to append to a WHERE clause. */
+  /** Conditions that exclude the ranges, to append to a WHERE clause. */
   String excluded() {
     StringBuilder sql = new StringBuilder();
     for (int i = 0; i < ends.size(); i += 2) {
@@ -53,7 +53,10 @@ final class KnownRanges {
     return sql.toString();
   }
 
-  /** False if other events may have these positions, as after a TRUNCATE. Ask after the read. */
+  /**
+   * Whether the first and last event of each range still have their positions. If not, other events
+   * may have taken them, as after a TRUNCATE. Call it after the read.
+   */
   boolean stillExist(Sql sql, Table outbox) throws SQLException {
     return ends.isEmpty()
         || Set.copyOf(

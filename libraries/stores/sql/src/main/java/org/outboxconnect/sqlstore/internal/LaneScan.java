@@ -21,10 +21,10 @@ import org.outboxconnect.sql.internal.Table;
  */
 final class LaneScan implements Scan {
 
-  /** The most by which one read widens or narrows the window. */
+  /** The largest factor by which one read widens or narrows the window. */
   private static final int MAX_STEP = 8;
 
-  /** The index's order, so that a limit leaves the first events of each lane. */
+  /** Sorts in the index's order, so that a limit leaves the first events of each lane. */
   private static final String BY_LANE = " ORDER BY lane, position";
 
   private record Key(Event event, boolean isHeld) {}
@@ -48,7 +48,8 @@ final class LaneScan implements Scan {
     long from = Math.min(top, cursor == START ? beforeFirst(sql, top) : cursor);
     long to = from + (long) Math.min((double) (top - from), wanted * spread);
     List<Key> window = to == from ? List.of() : window(sql, query, from, to, 2 * wanted);
-    if (window.size() == 2 * wanted) { // cut off, so some aggregates may lack earlier events
+    if (window.size() == 2 * wanted) {
+      // the window was cut off, so some aggregates may lack earlier events
       spread = Math.max(1, spread / MAX_STEP);
       return new Found(List.of(), List.of(), from, false);
     } else if (to < top) {
@@ -63,7 +64,8 @@ final class LaneScan implements Scan {
       isCut = late.size() == limit;
     }
     if (isCut && query.buckets().size() == StoreSession.BUCKETS) {
-      // The first lanes would overtake the others. Sorting is needed once: windows read the rest.
+      // Sort by position, or the first lanes would be sent ahead of the others. This is needed only
+      // once, because windows read the rest.
       late = late(sql, query, from, " ORDER BY position", limit);
       long end = late.size() < limit ? from : late.get(limit - 1).event.position();
       return choose(late, query, wanted, START, end, false);
@@ -111,7 +113,10 @@ final class LaneScan implements Scan {
         .orElse(top);
   }
 
-  /** The owner of all buckets reads one range in place of 128, and a dense one from the table. */
+  /**
+   * Reads the keys in a window of positions. The owner of all buckets reads one range instead of
+   * 128, and reads a dense range directly from the table.
+   */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {
     String rows;

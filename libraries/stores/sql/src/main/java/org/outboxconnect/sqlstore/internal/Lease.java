@@ -63,7 +63,7 @@ final class Lease {
         instance);
   }
 
-  /** Returns false if the session has expired. Thread-safe. */
+  /** Extends the lease, and returns false if the session has expired. Thread-safe. */
   boolean renew(Sql sql) throws SQLException {
     return sql.update(
             "UPDATE %s SET expires_at = %s + %s WHERE session_id = ?"
@@ -106,7 +106,10 @@ final class Lease {
         .equals(Optional.of((long) count));
   }
 
-  /** Empty if the session has expired. */
+  /**
+   * Joins the relays that share the buckets, and returns this session's share; empty if the session
+   * has expired.
+   */
   Optional<Share> share(Sql sql) throws SQLException {
     if (!isBalanced) {
       sql.update("UPDATE %s SET is_balanced = 1 WHERE session_id = ?".formatted(relays), id);

@@ -12,7 +12,10 @@ import org.outboxconnect.sql.internal.Table;
 /** The relay's side of {@code <outbox>_parked}. */
 record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
 
-  /** COALESCE keeps the planner from starting with all unpublished rows. */
+  /**
+   * Loads the parked events of these buckets that are still unpublished. COALESCE keeps the planner
+   * from starting with all unpublished rows.
+   */
   List<Parked> load(Sql sql, Set<Integer> buckets) throws SQLException {
     return sql.query(
         "SELECT %s, p.attempts, p.state, p.reason FROM %s p JOIN %s e ON e.id = p.event_id WHERE COALESCE(e.published_at, 0) = 0 AND %s IN (%s)"
@@ -30,7 +33,7 @@ record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
                 row.getString(7)));
   }
 
-  /** Returns false if the lease has expired. */
+  /** Inserts or updates an event's entry, and returns false if the lease has expired. */
   boolean save(Sql sql, Parked parked, String reason) throws SQLException {
     Table table = outbox.with("parked");
     List<?> values =

@@ -25,7 +25,7 @@ interface Scan {
    *
    * @param events in the order of their positions
    * @param heldBack excluded events that are not yet held
-   * @param cursor up to this position, the scans have seen all held events
+   * @param cursor the position up to which the scans have seen all held events
    */
   record Found(List<Event> events, List<Event> heldBack, long cursor, boolean isLast) {}
 }

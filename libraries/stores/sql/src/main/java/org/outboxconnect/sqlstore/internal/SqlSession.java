@@ -23,7 +23,10 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One lease, with the statements that a relay runs while it holds that. It keeps no connection. */
+/**
+ * One lease, with the statements that a relay runs while it holds the lease. It keeps no
+ * connection.
+ */
 final class SqlSession implements StoreSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(SqlSession.class);
@@ -139,7 +142,10 @@ final class SqlSession implements StoreSession {
     return reader.hasReached(event);
   }
 
-  /** These databases show a commit only once it is as durable as their settings make it. */
+  /**
+   * Marks events as published. A confirmation checks only the lease, because these databases show a
+   * commit only once it is as durable as their settings make it.
+   */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
     if ((confirm || !events.isEmpty())
@@ -160,7 +166,10 @@ final class SqlSession implements StoreSession {
         "");
   }
 
-  /** By the IDs too, because another event can have the position after a TRUNCATE. */
+  /**
+   * Updates the rows of these events. It matches IDs as well as positions, because another event
+   * can have the position after a TRUNCATE.
+   */
   private int update(Sql sql, List<Event> events, String change, String condition)
       throws SQLException {
     int changed = 0;
@@ -181,8 +190,8 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Marking takes the database longer than all the rest, so a backlog is marked in two halves at
-   * once.
+   * Returns a marker that updates two halves of a batch in parallel, because marking takes the
+   * database longer than all other work.
    */
   @Override
   public Optional<Marks> openMarks() {
@@ -241,7 +250,10 @@ final class SqlSession implements StoreSession {
     throw new IllegalStateException("The store refuses settings that listen");
   }
 
-  /** After a failure it does not wait for the database once more. */
+  /**
+   * Ends the lease. After a failure, it leaves that to the next session, so as not to wait for the
+   * database again.
+   */
   @Override
   public void close() {
     renewal.close();

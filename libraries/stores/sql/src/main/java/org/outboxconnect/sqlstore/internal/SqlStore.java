@@ -25,7 +25,10 @@ import org.outboxconnect.storeadmin.Finding;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An outbox table. Lease rows own its buckets, and {@code published_at} marks its events. */
+/**
+ * The store for an outbox table in an SQL database. Sessions own buckets through lease rows, and
+ * mark events in {@code published_at}.
+ */
 final class SqlStore implements OutboxStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(SqlStore.class);
@@ -37,7 +40,10 @@ final class SqlStore implements OutboxStore {
   final String instance;
   final StoreSettings settings;
 
-  /** Sessions that could not end their leases. The next one does, and need not wait for them. */
+  /**
+   * The IDs of sessions that could not end their leases. The next session ends them, and so need
+   * not wait for them to expire.
+   */
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
   private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
@@ -82,8 +88,9 @@ final class SqlStore implements OutboxStore {
   }
 
   /**
-   * A failure discards its connection. After a switchover, a pool can have many that lead to the
-   * former primary, so it tries several.
+   * Checks the installation on a writable server. After a switchover, a pool can have many
+   * connections to the former primary. Each failure discards one of them, so it tries several
+   * times.
    */
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {
@@ -125,7 +132,10 @@ final class SqlStore implements OutboxStore {
     }
   }
 
-  /** An unknown error counts as transient, because a retry cannot lose an event. */
+  /**
+   * Converts a failure into the engine's exception. An unknown error counts as transient, because a
+   * retry cannot lose an event.
+   */
   static StoreException failureOf(SQLException error) {
     SqlFailure failure = SqlFailure.of(error);
     StoreException.Kind kind =

@@ -17,8 +17,9 @@ record TableScan(EventColumns columns) implements Scan {
   private record Pass(List<Event> events, int pages) {}
 
   /**
-   * A commit between two pages shows only the later events of its transaction. A second pass shows
-   * the earlier ones too, so what both passes begin with is complete.
+   * Finds the next events, in two passes if they span several pages. After a commit between two
+   * pages, a pass sees only the later events of that transaction. A second pass sees the earlier
+   * ones too, so the common prefix of both passes is complete.
    */
   @Override
   public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {
