@@ -24,7 +24,7 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.mongodb.internal.MongoInboxCollection;
 import org.outboxconnect.mongodb.internal.MongoStore;
 
-/** Remembers in the handler's transaction which events a consumer has applied. Thread-safe. */
+/** Records in the handler's transaction which events a consumer has applied. Thread-safe. */
 public final class MongoInbox {
 
   private final MongoCollection<Document> inbox;
@@ -44,9 +44,9 @@ public final class MongoInbox {
   }
 
   /**
-   * For one consumer. It does not connect.
+   * Creates the inbox of one consumer, without connecting.
    *
-   * @param retention how long an ID is remembered; longer than Kafka can redeliver its event
+   * @param retention how long an ID is kept; longer than Kafka can redeliver its event
    */
   public static MongoInbox of(
       MongoClient client, String database, String consumer, Duration retention) {
@@ -77,7 +77,7 @@ public final class MongoInbox {
     check.require(session);
     Bson expiry =
         Updates.setOnInsert(StoredForm.EXPIRES_AT, Date.from(Instant.now().plus(retention)));
-    // An insert would abort the transaction on a duplicate.
+    // Use upserts, because an insert would abort the transaction on a duplicate.
     List<UpdateOneModel<Document>> upserts =
         ids.stream()
             .map(

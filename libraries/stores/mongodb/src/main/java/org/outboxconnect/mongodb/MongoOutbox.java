@@ -36,7 +36,7 @@ import org.outboxconnect.mongodb.internal.MongoStore;
  */
 public final class MongoOutbox {
 
-  /** A document can have 16 MiB. */
+  /** The maximum size of a stored payload. MongoDB limits a document to 16 MiB. */
   private static final int MAX_STORED_BYTES = 16_000_000;
 
   private static final FindOneAndUpdateOptions NEXT =
@@ -62,15 +62,15 @@ public final class MongoOutbox {
   }
 
   /**
-   * For the collection {@code outbox} of a database, with the default settings. It does not
-   * connect.
+   * Creates a writer for the collection {@code outbox} of a database, with the default settings. It
+   * does not connect.
    */
   public static MongoOutbox of(MongoClient client, String database) {
     return of(client, database, "outbox", OutboxWriter.builder().build());
   }
 
   /**
-   * For an outbox of any name.
+   * Creates a writer for an outbox of any name.
    *
    * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
    *     table, mode and locking do not apply

@@ -60,7 +60,10 @@ final class TransactionCheck {
     }
   }
 
-  /** It is 1 with some arbiters, and an administrator can change it. */
+  /**
+   * Reads the server's default write concern. That is {@code w: 1} in some replica sets with
+   * arbiters, and an administrator can change it.
+   */
   private Document serverDefault() {
     try {
       return MongoStore.plain(client, "admin")

@@ -54,7 +54,10 @@ final class Documents {
     };
   }
 
-  /** The key of an ID that is no plain string is its extended JSON. */
+  /**
+   * Converts a document into an item. If its ID is not a plain string, the item's key is the ID's
+   * extended JSON.
+   */
   static Item item(BsonDocument document) {
     BsonValue id = document.get("_id");
     return Item.of(
@@ -64,7 +67,10 @@ final class Documents {
         name -> name.equals(StoredForm.ID) ? eventId(id) : valueOf(document.get(name)));
   }
 
-  /** The legacy binary subtype has no defined byte order. */
+  /**
+   * Reads an event ID, and converts a standard binary UUID into a string. The legacy binary subtype
+   * is not converted, because it has no defined byte order.
+   */
   private static @Nullable Object eventId(@Nullable BsonValue id) {
     return id instanceof BsonBinary binary
             && binary.getType() == BsonBinarySubType.UUID_STANDARD.getValue()

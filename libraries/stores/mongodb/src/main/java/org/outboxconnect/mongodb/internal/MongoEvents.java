@@ -53,7 +53,8 @@ public final class MongoEvents extends MongoState {
   private static final int OLDEST_AT_ONCE = 10_000;
 
   /**
-   * Fewer events are marked without a transaction, whose locks a frozen relay keeps for a minute.
+   * The minimum number of events that are marked in transactions. Fewer are marked without one,
+   * because a frozen relay keeps a transaction's locks for a minute.
    */
   private static final int BACKLOG = 500;
 
@@ -63,11 +64,14 @@ public final class MongoEvents extends MongoState {
           Projections.include(StoredForm.SUMMARY),
           Projections.computed(StoredForm.MEASURED_SIZE, SIZE));
 
-  /** Spares a second query for short events that are not held. A page then has at most 4 MiB. */
+  /**
+   * The projection that adds the content of short events that are not held, which saves a second
+   * query. A page then has at most 4 MiB.
+   */
   private static final Bson WITH_SHORT_CONTENT =
       Projections.fields(SUMMARY, ifShort(StoredForm.PAYLOAD), ifShort(StoredForm.HEADERS));
 
-  /** The error for a hint whose index does not exist. */
+  /** The error code for a hint whose index does not exist. */
   private static final int BAD_VALUE = 2;
 
   private static final long INDEX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -75,12 +79,15 @@ public final class MongoEvents extends MongoState {
   private static final UpdateOptions BY_ID = new UpdateOptions().hintString("_id_");
   private volatile long nextIndexAttemptNanos = System.nanoTime();
 
-  /** It does not own the client. */
+  /** Creates an instance for the outbox with this name. The caller still owns the client. */
   public MongoEvents(MongoClient client, MongoDatabase database, String name) {
     super(client, database, name);
   }
 
-  /** Until {@code install} has added the other indexes, every pass includes the held events. */
+  /**
+   * Lists the unpublished events of these buckets. Until {@code install} has added the indexes for
+   * polling and for held events, every pass includes the held events.
+   */
   @Override
   public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
     Bson inBuckets = and(IS_PENDING, in(StoredForm.PENDING, buckets));
@@ -89,7 +96,8 @@ public final class MongoEvents extends MongoState {
         if (!includesHeld) {
           return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
-        // Earlier releases leave the flag on what they publish, where it would hide a replay.
+        // Clear the held flag of published events. Earlier releases leave it set, and it would hide
+        // a replay.
         events.updateMany(
             and(IS_HELD, eq(StoredForm.PENDING, null)),
             Updates.unset(StoredForm.HELD),
@@ -105,7 +113,8 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * The server keeps a snapshot for five minutes by default, and for less if it is configured so.
+   * Limits a pass to 45 seconds, so that its snapshot stays available. The server keeps a snapshot
+   * for five minutes by default, and can be configured to keep it for less.
    */
   @Override
   public Duration maxPass() {
@@ -132,7 +141,10 @@ public final class MongoEvents extends MongoState {
     }
   }
 
-  /** It has no hint, so that it also works before {@code install} has added its index. */
+  /**
+   * Finds the matching events that are not replays, oldest first. The query has no hint, so that it
+   * also works before {@code install} has added its index.
+   */
   private FindIterable<BsonDocument> byAge(Bson filter) {
     return events
         .find(
@@ -232,8 +244,8 @@ public final class MongoEvents extends MongoState {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
     }
-    // Marking takes the server longer than all the rest. A transaction has one oplog entry, and two
-    // use two cores.
+    // Mark in parallel transactions, because marking takes the server longer than all other work. A
+    // transaction has only one oplog entry, and two transactions use two cores.
     Parallel.map(
         Items.chunks(items, Math.min(Documents.PAGE, (items.size() + 1) / 2)),
         chunk -> {
@@ -274,7 +286,8 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * It needs no resume token: the first signal makes the relay read whatever the stream has missed.
+   * Signals new events from a change stream. It needs no resume token, because the first signal
+   * makes the relay read whatever the stream has missed.
    */
   @Override
   public void watch(Runnable signal) throws InterruptedException {

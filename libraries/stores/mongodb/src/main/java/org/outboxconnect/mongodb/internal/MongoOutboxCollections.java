@@ -81,7 +81,7 @@ class MongoOutboxCollections implements Definition {
     this.state = database.getCollection(name + StoredForm.STATE_SUFFIX);
   }
 
-  /** Empty if the outbox is not installed. */
+  /** Reads the shared state; empty if the outbox is not installed. */
   public Optional<EventCollection.Versioned> state() {
     return Optional.ofNullable(state.find(Filters.eq(StoredForm.STATE_KEY)).first())
         .filter(found -> found.get(VERSION) instanceof Number && found.get(TEXT) instanceof String)

@@ -37,7 +37,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /** Claims {@code mongodb://} and {@code mongodb+srv://}. */
 public final class MongoProvider extends DocumentProvider {
 
-  /** A collection, or the index of a hint. */
+  /** The error codes for a missing collection, and for the missing index of a hint. */
   private static final Set<Integer> MISSING = Set.of(2, 26);
 
   private static final int NO_REPLICA_SET = 123;
@@ -51,7 +51,7 @@ public final class MongoProvider extends DocumentProvider {
     this(null);
   }
 
-  /** With the driver's own DNS client for null. */
+  /** Creates a provider with this DNS client, or with the driver's own for null. */
   MongoProvider(@Nullable DnsClient dns) {
     super("mongodb", "mongodb+srv");
     this.dns = dns;
@@ -84,7 +84,10 @@ public final class MongoProvider extends DocumentProvider {
         .build();
   }
 
-  /** It asks DNS for the options of an SRV name. The driver's errors can quote the text. */
+  /**
+   * Parses the URL with its login. For an SRV name, that asks DNS for the options. The driver's
+   * error can quote the URL, so it is omitted if it may contain a secret.
+   */
   private static ConnectionString parse(StoreUrl url, @Nullable DnsClient dns) {
     String login =
         url.user() == null
@@ -116,7 +119,10 @@ public final class MongoProvider extends DocumentProvider {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  /** The driver's messages include the server's whole answer, or the state of the cluster. */
+  /**
+   * Describes a failure briefly. The driver's messages include the server's whole answer, or the
+   * state of the cluster.
+   */
   @Override
   protected Hinted describe(RuntimeException failure) {
     if (failure instanceof MongoCommandException refused) {

@@ -22,7 +22,10 @@ import org.outboxconnect.document.internal.StoredForm;
 /** The collection with the leases and parked entries of an outbox. */
 abstract class MongoState extends MongoOutboxCollections implements EventCollection {
 
-  /** The primary writes at least every ten seconds, so a smaller lag proves nothing. */
+  /**
+   * How far the majority may lag behind the last write. An idle primary writes only every ten
+   * seconds, so a small lag proves nothing.
+   */
   private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
 
   final MongoClient client;
@@ -70,7 +73,10 @@ abstract class MongoState extends MongoOutboxCollections implements EventCollect
     }
   }
 
-  /** Reads return only what a majority has, so without one the outbox would look empty. */
+  /**
+   * Fails if writes no longer reach a majority of the replica set. Reads return only what a
+   * majority has, so the outbox would otherwise look empty.
+   */
   @Override
   public void requireDurable() {
     Document written =

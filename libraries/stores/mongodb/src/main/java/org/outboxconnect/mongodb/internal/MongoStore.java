@@ -21,7 +21,7 @@ import org.outboxconnect.storeadmin.Finding;
 /** One database, with the client that it owns. */
 public final class MongoStore implements DocumentDatabase {
 
-  /** The codes of a missing privilege, on a server and on Atlas. */
+  /** The error codes for a missing privilege, on a server and on Atlas. */
   public static final Set<Integer> DENIED = Set.of(13, 8000);
 
   private static final int NOT_SUPPORTED_ON_VIEW = 166;
@@ -34,7 +34,10 @@ public final class MongoStore implements DocumentDatabase {
     this.database = plain(client, name);
   }
 
-  /** Without an application's codecs and read preference. */
+  /**
+   * Returns a database that uses the default codecs and reads from the primary, whatever the
+   * application has configured.
+   */
   public static MongoDatabase plain(MongoClient client, String database) {
     return client
         .getDatabase(database)
@@ -42,7 +45,7 @@ public final class MongoStore implements DocumentDatabase {
         .withReadPreference(ReadPreference.primary());
   }
 
-  /** Empty for a view. */
+  /** Returns the names of a collection's indexes; none for a view. */
   static Set<String> indexesOf(MongoCollection<Document> collection) {
     try {
       return collection.listIndexes().map(index -> index.getString("name")).into(new HashSet<>());
@@ -94,7 +97,10 @@ public final class MongoStore implements DocumentDatabase {
                 "start it with --replSet, and run rs.initiate(); one member is enough"));
   }
 
-  /** The driver ends its sessions first, which waits for a server that hangs. */
+  /**
+   * Closes the client on another thread. The driver ends its sessions first, and so waits for a
+   * server that hangs.
+   */
   @Override
   public void close() {
     Daemons.named("outbox-mongodb-close").newThread(client::close).start();

@@ -13,7 +13,7 @@ import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Tells our collection from one of the application with the same name.
+ * Distinguishes our collection from an application's collection with the same name.
  *
  * @param ours matches the documents that we store in it
  */
@@ -22,8 +22,8 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   private static final List<String> OTHER_FIELDS = List.of("_id", StoredForm.EXPIRES_AT);
 
   /**
-   * Before an installation, it must be unused or have only our documents, which can be written
-   * first.
+   * Checks a collection before an installation. It must be unused or have only our documents, which
+   * can be written before the installation.
    */
   void requireAvailable() {
     if (ifAllowed(this::isView)
@@ -34,7 +34,8 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   }
 
   /**
-   * In an installation, it can also have invalid documents, and indexes that the user has added.
+   * Checks that the collection of an existing installation is still ours. It may also have invalid
+   * documents, and indexes that the user has added.
    */
   void requireNotReplaced() {
     if (ifAllowed(this::isView) || ifAllowed(() -> has(Filters.empty()) && !has(ours))) {
@@ -46,7 +47,7 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
     return database.getCollection(name).countDocuments(filter, new CountOptions().limit(1)) > 0;
   }
 
-  /** A time series is a kind of view too. */
+  /** Whether the name belongs to a view. A time series counts as a view too. */
   private boolean isView() {
     return !description().get("type", "collection").equals("collection");
   }
@@ -68,7 +69,10 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
         .anyMatch(field -> !StoredForm.SUMMARY.contains(field) && !OTHER_FIELDS.contains(field));
   }
 
-  /** An application's login can complete an installation without all privileges to inspect it. */
+  /**
+   * Runs a check, and returns false if the login lacks a privilege for it. An application's login
+   * can complete an installation without all privileges to inspect it.
+   */
   private static boolean ifAllowed(BooleanSupplier question) {
     try {
       return question.getAsBoolean();

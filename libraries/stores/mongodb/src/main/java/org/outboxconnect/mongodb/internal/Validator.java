@@ -7,11 +7,12 @@ import org.bson.Document;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Fails the transaction of a writer whose event could not be delivered. Its level is moderate, so a
- * relay can still update an invalid event that is older than it.
+ * The collection's validator, which fails the transaction of a writer whose event could not be
+ * delivered. Its level is moderate, so a relay can still update an invalid event that was stored
+ * before the validator existed.
  */
 record Validator(MongoDatabase database, String collection) {
-  /** Another instance has just created it. */
+  /** The error code for creating a collection that another instance has just created. */
   private static final int NAMESPACE_EXISTS = 48;
 
   static final String TITLE = "Outbox Connect event";
@@ -27,7 +28,10 @@ record Validator(MongoDatabase database, String collection) {
       {required: ["published_at"], properties: {published_at: {bsonType: "date"}}}]}}"""
           .formatted(TITLE, StoredForm.UUID_FORM);
 
-  /** False also if the collection has another validator, or the user may not ask. */
+  /**
+   * Whether the collection has no validator. False if it has another validator than ours, or if the
+   * user may not list collections.
+   */
   boolean isMissing() {
     try {
       Document found = database.listCollections().filter(Filters.eq("name", collection)).first();
@@ -40,8 +44,9 @@ record Validator(MongoDatabase database, String collection) {
   }
 
   /**
-   * An application's user may create a collection, but seldom change one. Then {@code doctor} asks
-   * for it.
+   * Adds the validator if it is missing and the user has the privilege. An application's user may
+   * create a collection, but seldom change one. In that case, {@code doctor} reports the missing
+   * validator.
    */
   void install() {
     if (!isMissing()) {
