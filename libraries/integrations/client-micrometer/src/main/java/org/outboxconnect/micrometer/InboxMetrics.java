@@ -21,28 +21,30 @@ import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.RecordPosition;
 
 /**
- * Counts what an inbox consumer does, for its {@code listener(…)}. Each meter is there from the
- * start, with the value 0, and carries the tag {@code consumer}. None carries anything of a record.
+ * Records an inbox consumer's activity as Micrometer meters. Pass it to the consumer's {@code
+ * listener(…)}. Each meter exists from the start, with the value 0, and has the tag {@code
+ * consumer}. No meter contains data from a record.
  *
  * <ul>
  *   <li>{@code outbox.inbox.messages}, counter, tag {@code outcome} ({@code first_time}, {@code
  *       duplicate}, {@code unhandled}): messages of committed transactions
- *   <li>{@code outbox.inbox.transactions}, timer: committed transactions, with the handler in them
+ *   <li>{@code outbox.inbox.transactions}, timer: committed transactions, including the time in the
+ *       handler
  *   <li>{@code outbox.inbox.attempt.failures}, counter: failed attempts on single records
  *   <li>{@code outbox.inbox.dead.letters}, counter, tag {@code reason}: records that were
  *       dead-lettered
- *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were repeated
+ *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were retried
  *   <li>{@code outbox.inbox.payload.store.failures}, counter: failed fetches, which are retried
- *   <li>{@code outbox.inbox.partitions}, gauge: partitions that this instance has
+ *   <li>{@code outbox.inbox.partitions}, gauge: partitions that are assigned to this instance
  *   <li>{@code outbox.inbox.handler.running}, gauge: seconds that the current call of the handler
  *       has run; needs {@link #observe}
  *   <li>{@code outbox.inbox.partitions.waiting}, gauge: partitions that wait for a dependency;
  *       needs {@link #observe}
- *   <li>{@code outbox.inbox.partitions.lost}, counter: of those, which others were given before
- *       this instance knew
+ *   <li>{@code outbox.inbox.partitions.lost}, counter: partitions that were revoked, and may have
+ *       been given to other instances, before this instance found out
  * </ul>
  *
- * <p>Safe for use by many threads. One for each consumer of a process.
+ * <p>Thread-safe. Create one for each consumer of a process.
  */
 public final class InboxMetrics implements InboxListener {
 

@@ -1,4 +1,4 @@
-/** What a consumer does, as meters of Micrometer. */
+/** Reports a consumer's activity as Micrometer meters. */
 @NullMarked
 package org.outboxconnect.micrometer;
 
