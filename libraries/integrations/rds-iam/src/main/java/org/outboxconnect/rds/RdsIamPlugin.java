@@ -19,7 +19,10 @@ import software.amazon.awssdk.services.rds.RdsUtilities;
  */
 public final class RdsIamPlugin implements AuthenticationPlugin {
 
-  /** Shared, because it caches credentials, and the driver creates a plugin for each connection. */
+  /**
+   * The source of the AWS credentials. It is shared because it caches them, and the driver creates
+   * a plugin for each connection.
+   */
   private static final AwsCredentialsProvider CREDENTIALS =
       DefaultCredentialsProvider.builder().build();
 
@@ -62,8 +65,8 @@ public final class RdsIamPlugin implements AuthenticationPlugin {
               token -> token.hostname(host).port(port).username(connection.getProperty("user")))
           .toCharArray();
     } catch (SdkException e) {
-      // The relays retry this state, and the source of the credentials may be only briefly
-      // unavailable.
+      // Report an SQLSTATE that the relays retry, because the source of the credentials may be only
+      // briefly unavailable.
       throw new PSQLException(
           message(String.valueOf(e.getMessage()), "check the AWS credentials of this process"),
           PSQLState.CONNECTION_UNABLE_TO_CONNECT,
