@@ -6,7 +6,7 @@ import java.io.InputStream;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
-/** The content of an object. */
+/** Streams the content of an S3 object, and fails if the download ends early. */
 final class Download extends InputStream {
 
   private final ResponseInputStream<GetObjectResponse> response;
@@ -30,7 +30,8 @@ final class Download extends InputStream {
       received += count;
       return count;
     }
-    // Not every HTTP client reports a lost connection, which must not look like an altered object.
+    // Check the length, because not every HTTP client reports a lost connection, which must not
+    // look like an altered object.
     Long expected = response.response().contentLength();
     if (expected != null && received < expected) {
       throw new EOFException(
@@ -40,7 +41,10 @@ final class Download extends InputStream {
     return count;
   }
 
-  /** Closing the SDK's stream early would first download the rest, however large. */
+  /**
+   * Closes the stream, or aborts it if it was not read to the end. Closing the SDK's stream early
+   * would first download the rest, however large.
+   */
   @Override
   public void close() throws IOException {
     if (complete) {

@@ -107,7 +107,10 @@ public final class S3PayloadStore implements PayloadStore {
     return "s3://" + bucket + "/" + prefix;
   }
 
-  /** Without S3's own message, which can quote the signed request. */
+  /**
+   * Converts the SDK's failure into an {@link IOException}. Its message omits S3's own, which can
+   * quote the signed request.
+   */
   private IOException failed(String action, SdkException e) {
     String problem =
         e instanceof S3Exception answer && answer.awsErrorDetails() != null
