@@ -44,7 +44,7 @@ public record CommittedEvent(
     headers = Map.copyOf(headers);
   }
 
-  /** An event without an explicit topic. */
+  /** Creates an event without an explicit topic. */
   public CommittedEvent(
       UUID id,
       String aggregateType,
@@ -56,7 +56,7 @@ public record CommittedEvent(
         id, aggregateType, aggregateId, eventType, value, headers, null, UTF_8.encode(aggregateId));
   }
 
-  /** An event whose value is text. */
+  /** Creates an event whose value is text. */
   public CommittedEvent(
       UUID id,
       String aggregateType,
@@ -74,8 +74,8 @@ public record CommittedEvent(
   }
 
   /**
-   * The event as it would be after a commit. The database normalises a JSON payload, which can
-   * reorder its members; nothing is written.
+   * Returns the event as it would be after a commit, without writing anything. The database
+   * normalises a JSON payload, which can reorder its members.
    */
   public static CommittedEvent of(OutboxEvent event, DataSource dataSource) {
     byte[] value = event.isJson() ? normalised(event, dataSource) : event.payloadBytes();

@@ -21,7 +21,10 @@ public final class InboxTester {
   private final Inbox inbox;
   private final MessageHandler handler;
 
-  /** Takes the database that has the inbox migrations, the consumer's inbox, and its handler. */
+  /**
+   * Creates a tester from the database that has the inbox migrations, the consumer's inbox, and its
+   * handler.
+   */
   public InboxTester(DataSource dataSource, Inbox inbox, MessageHandler handler) {
     this.dataSource = requireNonNull(dataSource, "dataSource");
     this.inbox = requireNonNull(inbox, "inbox");

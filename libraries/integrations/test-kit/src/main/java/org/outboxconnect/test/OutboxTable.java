@@ -10,7 +10,7 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 /**
  * An outbox as the catalog describes it.
  *
- * @param name schema-qualified and quoted for SQL
+ * @param name the table's name, schema-qualified and quoted for SQL
  * @param triggerFunction the name of the recorder's trigger function, in the same form
  * @param messagePrefix the prefix of this outbox's logical decoding messages
  * @param emitsMessages whether {@code WAL_MESSAGE} events can bypass the table
@@ -45,10 +45,16 @@ record OutboxTable(
       WHERE outbox_table::oid = %2$d AND outbox_table NOT IN (SELECT outbox_table FROM %1$s.outbox_relay_topics)
       """;
 
-  /** A quoted or a plain part of a name. As for the writer, a plain part keeps its case. */
+  /**
+   * Matches a quoted or a plain part of a name. A plain part keeps its case, as it does for the
+   * writer.
+   */
   private static final Pattern PART = Pattern.compile("\"((?:[^\"]|\"\")*)\"|([^\".]+)");
 
-  /** The default name also finds the outbox in our own schema, unless the search path has one. */
+  /**
+   * Finds an outbox by name, or fails. The default name also finds the outbox in our own schema,
+   * unless the search path has one.
+   */
   static OutboxTable find(Session session, String table) throws SQLException {
     List<OutboxTable> found = read(session, table);
     if (found.isEmpty() && table.equals("outbox")) {
@@ -78,7 +84,8 @@ record OutboxTable(
   }
 
   /**
-   * Accepts bytes and explicit topics, unless the role may not, or a relay has declared otherwise.
+   * Makes the outbox accept binary payloads and explicit topics, unless the role lacks the
+   * privilege, or a relay has declared otherwise.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

@@ -21,7 +21,10 @@ final class SlotFeed implements EventFeed {
   private final OutboxTable table;
   private final String name = "outbox_test_" + UUID.randomUUID().toString().replace("-", "");
 
-  /** The column names by table. A partition is described too, but its rows use the parent's. */
+  /**
+   * The column names by table OID. The slot describes a partition too, but its rows use the
+   * parent's columns.
+   */
   private final Map<Integer, List<String>> columns = new HashMap<>();
 
   SlotFeed(Session session, OutboxTable table, Duration timeout) throws SQLException {
@@ -43,7 +46,8 @@ final class SlotFeed implements EventFeed {
 
   @Override
   public List<CommittedEvent> read() throws SQLException {
-    // Only flushed WAL is decoded. A synchronous commit also flushes earlier asynchronous ones.
+    // Commit a write synchronously, because only flushed WAL is decoded. That also flushes earlier
+    // asynchronous commits.
     session.execute(
         "SET LOCAL synchronous_commit = local; COMMENT ON PUBLICATION %s IS 'OutboxRecorder'"
             .formatted(name));
@@ -130,7 +134,10 @@ final class SlotFeed implements EventFeed {
     return new String(bytes, UTF_8);
   }
 
-  /** A message takes no table lock, so this reports every transaction that has written. */
+  /**
+   * Returns every open transaction that has written anything in the database, because a logical
+   * decoding message takes no table lock.
+   */
   @Override
   public List<String> openTransactions() throws SQLException {
     return session.query(

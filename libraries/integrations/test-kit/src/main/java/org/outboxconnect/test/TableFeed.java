@@ -34,7 +34,10 @@ final class TableFeed implements EventFeed {
     this.seen = new HashSet<>(ids(Connection.TRANSACTION_READ_COMMITTED));
   }
 
-  /** In the order of the inserts, because the table does not show that of the commits. */
+  /**
+   * Returns the new events in the order of their inserts, because the table does not show the order
+   * of the commits.
+   */
   @Override
   public List<CommittedEvent> read() throws SQLException {
     List<CommittedEvent> events = new ArrayList<>();
@@ -51,7 +54,10 @@ final class TableFeed implements EventFeed {
     return events;
   }
 
-  /** Their uncommitted events stand for them. SQLite does not show those. */
+  /**
+   * Returns the IDs of uncommitted events, which stand for their transactions. SQLite does not show
+   * uncommitted events.
+   */
   @Override
   public List<String> openTransactions() throws SQLException {
     Set<String> uncommitted = new HashSet<>(ids(Connection.TRANSACTION_READ_UNCOMMITTED));
@@ -67,7 +73,10 @@ final class TableFeed implements EventFeed {
         "SELECT id FROM %s ORDER BY position".formatted(table), row -> row.getString(1));
   }
 
-  /** As the relay sends them: anything but a string as its JSON text, and no header for null. */
+  /**
+   * Parses headers as the relay sends them: a value other than a string becomes its JSON text, and
+   * null gives no header.
+   */
   private static Map<String, String> headers(String json) {
     Map<String, String> headers = new HashMap<>();
     try (JsonParser parser = JSON.createParser(json)) {

@@ -26,7 +26,10 @@ final class TriggerFeed implements EventFeed {
   private final OutboxTable table;
   private final String channel;
 
-  /** The parts received so far of an event; a concurrent commit may still be arriving. */
+  /**
+   * The parts of an event's JSON that have been received so far. The rest of a concurrent commit
+   * may still be arriving.
+   */
   private final StringBuilder json = new StringBuilder();
 
   TriggerFeed(Session session, OutboxTable table, Duration timeout) throws SQLException {

@@ -39,7 +39,10 @@ final class Connector {
     }
   }
 
-  /** PostgreSQL merges the JSON, so the kit needs no JSON library. */
+  /**
+   * Merges the settings into the preset. PostgreSQL merges the JSON, so the kit needs no JSON
+   * library.
+   */
   private String configuration(Map<String, String> settings) throws IOException, SQLException {
     try (InputStream preset = ConnectContainer.resource("outbox-cdc.json")) {
       return Queries.query(

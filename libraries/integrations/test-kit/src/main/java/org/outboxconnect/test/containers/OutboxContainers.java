@@ -147,7 +147,7 @@ public final class OutboxContainers implements Startable {
       String message =
           "Skipped: OutboxContainers found no container engine. [Hint: start Docker, or set"
               + " DOCKER_HOST]";
-      // Maven does not print the reason for a skipped test.
+      // Log the reason too, because Maven does not print it for a skipped test.
       System.getLogger(OutboxContainers.class.getName()).log(System.Logger.Level.WARNING, message);
       throw new TestAbortedException(message);
     }
@@ -204,8 +204,9 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Spring Boot asks each {@code @ServiceConnection} for its image name even if the test was
-   * skipped, and Testcontainers needs an engine to answer. So both containers check this first.
+   * Whether a container engine is available. Both containers check this before they report their
+   * image name. Spring Boot asks each {@code @ServiceConnection} for that name even if the test was
+   * skipped, and Testcontainers needs an engine to answer.
    */
   private static boolean hasEngine() {
     return DockerClientFactory.instance().isDockerAvailable();
@@ -223,7 +224,10 @@ public final class OutboxContainers implements Startable {
     }
   }
 
-  /** Migrates as part of its start, because Spring Boot may start it before the other two. */
+  /**
+   * A PostgreSQL container that runs the migrations as part of its start, because Spring Boot may
+   * start it before the other two containers.
+   */
   private final class Postgres extends PostgreSQLContainer {
 
     Postgres(DockerImageName image) {

@@ -17,7 +17,7 @@ import org.outboxconnect.test.CommittedEvent;
 public final class StoredEvents {
   private StoredEvents() {}
 
-  /** The members of the row's headers are given separately. */
+  /** Decodes a stored row. The members of its headers are given separately, already parsed. */
   public static CommittedEvent decode(OutboxWriter.Row row, Map<String, String> members) {
     Map<String, String> headers = new HashMap<>(members);
     PayloadFormat format = PayloadFormat.named(headers.remove(PayloadFormat.MARKER));

@@ -111,7 +111,7 @@ public final class InMemoryOutbox implements Outbox {
     return List.copyOf(events);
   }
 
-  /** Forgets all events. */
+  /** Discards all events. */
   public void clear() {
     events.clear();
   }

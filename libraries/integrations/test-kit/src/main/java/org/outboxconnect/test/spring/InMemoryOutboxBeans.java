@@ -9,7 +9,10 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 
-/** The beans of {@code AutoConfigureInMemoryOutbox}. It is no component, so no scan finds it. */
+/**
+ * The beans of {@code AutoConfigureInMemoryOutbox}. This class is not a component, so no component
+ * scan finds it.
+ */
 final class InMemoryOutboxBeans {
 
   @Bean
@@ -18,7 +21,10 @@ final class InMemoryOutboxBeans {
     return new InMemoryOutbox(beans);
   }
 
-  /** A slice lacks the starter's listener, which writes the events of {@code publishEvent}. */
+  /**
+   * Forwards the events of {@code publishEvent} to the outbox, if the starter's listener that does
+   * so is missing, as it is in a slice.
+   */
   @Bean
   ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(ListableBeanFactory beans) {
     return beans.getBeanNamesForType(EventForwarder.class, false, false).length > 0

@@ -13,7 +13,7 @@ final class RecordingListener implements TestExecutionListener, Ordered {
 
   private static final String TESTER = RecordingListener.class.getName();
 
-  /** Before Spring begins a test's transaction, at order 4000. */
+  /** Runs this listener before Spring begins a test's transaction, which it does at order 4000. */
   @Override
   public int getOrder() {
     return 3950;

@@ -53,7 +53,10 @@ final class TypedEvents {
     return name == null ? null : name.replaceFirst(".*[.$]", "").toLowerCase(Locale.ROOT);
   }
 
-  /** An event class is known by its aggregate and event types, and any other by its name. */
+  /**
+   * Adds a class and its sealed subtypes to the map. The key of an event class is its aggregate
+   * type and event type, and that of any other class is its name.
+   */
   private static <T> void addWithSubtypes(
       Class<? extends T> type, Map<List<String>, Class<? extends T>> classes) {
     EventClass event = EventClass.of(type).orElse(null);
