@@ -95,7 +95,7 @@ public final class AdoptionReport {
     }
   }
 
-  /** File and method names stay text. */
+  /** Appends a list item. It escapes Markdown, so that file and method names appear literally. */
   private void item(String line) {
     text.append("- ")
         .append(line.replaceAll("[\\\\`*_\\[\\]<>&]", "\\\\$0").replaceAll("\\R", " "))

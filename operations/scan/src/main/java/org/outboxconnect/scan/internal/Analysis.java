@@ -34,10 +34,10 @@ public final class Analysis {
   private final Set<String> outboxWrites = new TreeSet<>();
 
   private enum Effect {
-    /** Reaches a broker, or did so in a finding or a relay. */
+    /** The code reaches a broker, even if that send is already part of a finding or a relay. */
     SENDS,
     WRITES,
-    /** Writes, or does something that a transaction may turn into a write. */
+    /** The code writes, or does something that a transaction may turn into a write. */
     MAY_CHANGE
   }
 
@@ -103,7 +103,8 @@ public final class Analysis {
     if (Apis.isQuery(call) && !effects.kinds.contains(Effect.WRITES)) {
       effects.kinds.remove(Effect.MAY_CHANGE);
     }
-    // A stand-in, such as a NullProducer, does not show that the real client is never called.
+    // Detect a call whose only targets are stand-ins, such as a NullProducer. They do not show that
+    // the real client is never called.
     boolean onlyStandIns =
         Apis.isBroker(call)
             && !program.types().declares(call.type())
@@ -153,7 +154,7 @@ public final class Analysis {
     }
   }
 
-  /** Whether a listener gets an event; empty if the types rule that out. */
+  /** Returns how certain it is that a listener gets an event; empty if the types rule that out. */
   private Optional<Kind> delivery(Place place, Argument event, String listened, Routine listener) {
     Types types = program.types();
     String raised = program.typeOf(place.routine(), event);
@@ -207,8 +208,8 @@ public final class Analysis {
           }
         });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
-      // Fixing the listener's own dual write leaves a gap between the event's transaction and the
-      // listener.
+      // Pass the send on to the callers, even if it was reported here. Fixing the listener's own
+      // dual write still leaves a gap between the event's transaction and the listener.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
           .ifPresent(

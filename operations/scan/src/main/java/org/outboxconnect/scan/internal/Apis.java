@@ -96,7 +96,8 @@ final class Apis {
   }
 
   /**
-   * Whether a call into a library sends a message. Java has types, so a name alone is not enough.
+   * Whether a call into a library sends a message. In Java, where types are known, the method's
+   * name alone is not enough.
    */
   static boolean publishes(Call call, Language language) {
     if (call.receiver().isEmpty() || receiverIs(NOT_A_BROKER, call) || isOutbox(call)) {
@@ -263,7 +264,7 @@ final class Apis {
     return text.matches("(?s).*@\\S*Async\\b.*") ? Scope.ASYNC : outer;
   }
 
-  /** Whether it gives a future a callback that runs at once if the future is complete. */
+  /** Whether the call gives a future a callback, which runs at once if the future is complete. */
   static boolean isCallback(Call call) {
     return call.name().matches("whenComplete|then(Accept|Apply|Run|Compose)");
   }

@@ -9,7 +9,10 @@ import java.util.stream.Stream;
 import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
-/** Gives a lambda's calls the scope in which a helper runs it: after the commit, or elsewhere. */
+/**
+ * Moves a lambda's calls into the scope in which a helper runs it: after the commit, or on another
+ * thread.
+ */
 final class Callbacks {
 
   private static final int MAX_HELPERS = 5;
@@ -41,7 +44,9 @@ final class Callbacks {
     }
   }
 
-  /** Empty if the argument runs in the scope of the call. */
+  /**
+   * Returns the scope in which a callback argument runs; empty if that is the scope of the call.
+   */
   private Optional<Scope> scopeOfArgument(Routine caller, Call call, int index, int depth) {
     Optional<Scope> named =
         Optional.of(Apis.scopeOf(call.type() + call.receiver(), call.name(), Scope.PLAIN))
@@ -81,7 +86,10 @@ final class Callbacks {
         .mapToObj(i -> scopeOfArgument(helper, call, i, depth).orElse(call.scope()));
   }
 
-  /** A synchronization keeps what it does not run at once for its {@code afterCommit}. */
+  /**
+   * Whether the helper's class is a transaction synchronization. Such a class keeps the callbacks
+   * that it does not run at once for its {@code afterCommit}.
+   */
   private boolean isHook(Routine helper) {
     return Stream.of("afterCommit", "afterCompletion")
         .flatMap(name -> program.named(name).stream())

@@ -53,7 +53,7 @@ public final class Evidence {
     }
   }
 
-  /** Each place as {@code file:line}. */
+  /** Returns the places of one kind, each as {@code file:line}. */
   Set<String> of(Kind kind) {
     return places.getOrDefault(kind, Set.of());
   }

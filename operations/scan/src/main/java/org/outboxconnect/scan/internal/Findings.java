@@ -47,7 +47,10 @@ final class Findings {
   private final List<Site> sites = new ArrayList<>();
   private final Set<Place> hooks = new LinkedHashSet<>();
 
-  /** The function gives the sends in exception handlers that a routine leads to. */
+  /**
+   * Creates an instance without findings. {@code notices} returns the sends in exception handlers,
+   * and the callbacks of sends, that a routine leads to.
+   */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;
     this.settings = settings;
@@ -56,7 +59,8 @@ final class Findings {
 
   void add(Site site) {
     Place origin = site.publish().origin();
-    // Without its type, an event is no evidence for the listeners of another module.
+    // Ignore an event of unknown type if the listener is in another module, because nothing shows
+    // that the listener gets it.
     if (site.isProven()
         || origin == null
         || Paths.isSameModule(site.place().routine().path, origin.routine().path)) {
@@ -64,12 +68,15 @@ final class Findings {
     }
   }
 
-  /** Notes a publish after a commit. It is reported where it is if no transaction leads to it. */
+  /**
+   * Records a publish that follows a commit. If no transaction leads to it, it is reported at its
+   * own place.
+   */
   void addHook(Place hook) {
     hooks.add(hook);
   }
 
-  /** One result for each line, with the places at which a comment suppresses it. */
+  /** Returns one dual write for each line, with the places at which a comment can suppress it. */
   Map<DualWrite, List<Place>> dualWrites() {
     Set<Place> unclaimed = new LinkedHashSet<>(hooks);
     sites.forEach(site -> unclaimed.remove(site.publish().origin()));
@@ -151,7 +158,10 @@ final class Findings {
     };
   }
 
-  /** A direct send survives a rollback, and one to the outbox does not. */
+  /**
+   * Returns the cautions that apply to the suggested replacement. A direct send survives a
+   * rollback, but a write to the outbox does not.
+   */
   private String caution(Site site, @Nullable Routine transaction) {
     Routine around =
         transaction != null ? transaction : transactions.methodToAnnotate(site.place().routine());

@@ -21,7 +21,7 @@ final class IndentedBranches {
   private final Deque<Block> blocks = new ArrayDeque<>();
   private String previous = "";
 
-  /** Parentheses that the first line of the innermost block has left open. */
+  /** The number of parentheses that the first line of the innermost block has left open. */
   private long openInHeader;
 
   /**

@@ -46,7 +46,8 @@ final class JavaBranches {
         arm = fallsThrough ? arm : choice.child(Kind.ARM);
       }
     } else if (node instanceof TryStmt attempt) {
-      // A handler reports or repairs a failure; it does not announce what the block did.
+      // Treat the try block and its handlers as alternatives. A handler reports or repairs a
+      // failure; it does not announce what the block did.
       blocks.put(attempt.getTryBlock(), choice.child(Kind.ARM).child(Kind.TRY));
       attempt.getCatchClauses().forEach(each -> arm(each, choice, blocks));
       attempt.getFinallyBlock().ifPresent(each -> blocks.put(each, outer.child(Kind.FINALLY)));

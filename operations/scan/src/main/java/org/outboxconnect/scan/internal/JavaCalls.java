@@ -54,7 +54,10 @@ final class JavaCalls {
   /** The first index in the routine's calls, and the one after the last, of each callback. */
   private final IdentityHashMap<Node, int[]> bodies = new IdentityHashMap<>();
 
-  /** An ORM stores the fields of the method's class if {@code inEntity} is true. */
+  /**
+   * Prepares to read a method. {@code inEntity} is true if an ORM stores the fields of the method's
+   * class.
+   */
   JavaCalls(
       String owner, CallableDeclaration<?> method, Map<String, String> fields, boolean inEntity) {
     this.owner = owner;
@@ -81,7 +84,7 @@ final class JavaCalls {
     parameters.replaceAll(name -> ambiguous.contains(name) ? "" : name);
   }
 
-  /** Null if the node is not a call. */
+  /** Converts a node into a call; null if the node is not a call. */
   @Nullable Call of(Node node, Scope scope, Branch branch) {
     if (node instanceof MethodCallExpr call) {
       return call(
@@ -226,8 +229,8 @@ final class JavaCalls {
   }
 
   /**
-   * The value as an {@link Argument#text()}. The function gives the name of a variable in the
-   * {@link Settings}.
+   * Converts an expression into an {@link Argument#text()}. {@code qualified} returns the name that
+   * a variable has in the {@link Settings}.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
     if (value instanceof StringLiteralExpr literal) {
@@ -279,7 +282,7 @@ final class JavaCalls {
     return name.equals("Session") && isJmsSession(type) ? "JmsSession" : name;
   }
 
-  /** JMS and Hibernate both have a type {@code Session}. */
+  /** Whether a type named {@code Session} is that of JMS. Hibernate has one with the same name. */
   private static boolean isJmsSession(Type type) {
     return type.asString().contains(".jms.")
         || (type.asString().equals("Session")

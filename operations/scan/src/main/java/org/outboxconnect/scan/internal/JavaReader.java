@@ -160,7 +160,10 @@ final class JavaReader {
         .map(each -> each.asSingleMemberAnnotationExpr().getMemberValue());
   }
 
-  /** Lambdas and anonymous classes count as part of the method that contains them. */
+  /**
+   * Adds the calls below a node to the routine. Lambdas and anonymous classes count as part of the
+   * method that contains them.
+   */
   private static void collect(
       Node node, Scope scope, Branch branch, JavaCalls calls, Routine routine) {
     Scope inner = scope;

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * How close two source files are. Services in one repository repeat each other's names, so the
- * closest file wins.
+ * Measures how close two source files are. Services in one repository often use the same names, so
+ * a name resolves to the closest file.
  */
 final class Paths {
 

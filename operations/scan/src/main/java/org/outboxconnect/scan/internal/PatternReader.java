@@ -129,7 +129,8 @@ final class PatternReader {
         int at = line;
         Apis.writtenTable(found.group()).ifPresent(table -> sqlTables.put(at, table));
       }
-      // What follows a multi-line string on its last line must not end the block.
+      // Indent what follows a multi-line string on its last line, so that it does not end the
+      // block.
       int inside = breaks(found.group());
       code.append(before).append("\n".repeat(inside)).append(inside > 0 ? " ".repeat(200) : "");
       line += inside;
@@ -206,7 +207,8 @@ final class PatternReader {
       openRoutine(indent, outer.owner(), method.group(name), line);
       return method.end(name);
     }
-    // A closure is part of its function, except for request handlers, of which one defines many.
+    // A closure counts as part of its function. A request handler is a routine of its own, because
+    // one function defines many of them.
     Matcher closure = (outer.routine() == null ? CLOSURE : HANDLER).matcher(line);
     if (closure.find() && CLOSURE.matcher(line).find()) {
       openRoutine(indent, outer.owner(), "", line);
@@ -235,7 +237,7 @@ final class PatternReader {
     return type.lookingAt() && !Apis.isAnyType(type.group(1)) ? type.group(1) : "";
   }
 
-  /** Returns the scope at the end of the line. */
+  /** Adds the calls of a line to the routine, and returns the scope at the end of the line. */
   private Scope addCalls(Routine routine, int line, String code, int from, Scope outer) {
     Scope scope = outer;
     for (Matcher call = CALL.matcher(code); call.find(); ) {

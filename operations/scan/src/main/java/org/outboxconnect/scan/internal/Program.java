@@ -131,8 +131,8 @@ final class Program {
   }
 
   /**
-   * Without types, a name alone is no evidence: the receiver or an import must point to the
-   * function too.
+   * Whether a call may reach a routine, in a language whose types are not known. A matching name is
+   * not enough: the receiver or an import must point to the routine too.
    */
   private boolean fitsByName(Routine caller, Call call, Routine target) {
     if (call.receiver().isEmpty()) {

@@ -28,9 +28,11 @@ record Publish(
   /** How a routine causes the message. */
   enum Kind {
     SEND,
-    /** It raises an event of the listener's type. */
+    /** The routine raises an event of the listener's type. */
     EVENT,
-    /** It raises an event whose declared type does not show whether the listener gets it. */
+    /**
+     * The routine raises an event whose declared type does not show whether the listener gets it.
+     */
     POSSIBLE_EVENT
   }
 
@@ -60,15 +62,16 @@ record Publish(
   }
 
   /**
-   * The same for the routine that raises its event. What the listener changes is not that routine's
-   * write.
+   * Returns this message as seen from the routine that raises its event. What the listener changes
+   * does not count as that routine's write.
    */
   Publish raised(Kind how, String type, int holder) {
     return new Publish(how, scope, origin, type, topic, holder, kind != Kind.SEND && withChange);
   }
 
   /**
-   * The same after it has passed a listener, or a call that runs separately from the transaction.
+   * Returns this message after it has passed a listener, or a call that runs separately from the
+   * transaction.
    */
   Publish through(Place place) {
     Scope outer = place.call().scope();

@@ -12,7 +12,7 @@ final class Routine {
     PLAIN,
     TRANSACTION,
     AFTER_COMMIT,
-    /** On another thread, and therefore outside the caller's transaction. */
+    /** The call runs on another thread, and therefore outside the caller's transaction. */
     ASYNC;
 
     /** Whether the call is separate from the transaction that led to it. */
@@ -98,7 +98,7 @@ final class Routine {
   final List<Call> calls = new ArrayList<>();
   final List<Callback> callbacks = new ArrayList<>();
 
-  /** Empty outside Java. */
+  /** The names of its parameters; empty outside Java. */
   List<String> parameterNames = List.of();
 
   /** Whether it commits regardless of its caller's transaction. */
@@ -116,7 +116,7 @@ final class Routine {
   /** The type of its result; empty if it is unknown. */
   String returns = "";
 
-  /** The owner is the class; it is empty for a free function. */
+  /** Creates a routine without calls. The owner is its class, and is empty for a free function. */
   Routine(String path, Language language, String owner, String name, Scope scope) {
     this.path = path;
     this.language = language;

@@ -72,7 +72,10 @@ public record Scan(
     return new Scan(files, open, suppressed, tree.skipped, analysis, evidence);
   }
 
-  /** The comment is on the line of the call, on a line of its own above it, or covers the file. */
+  /**
+   * Whether a comment suppresses the finding on this line. The comment can be on that line, on a
+   * line of its own above it, or cover the file.
+   */
   private static boolean isSuppressed(int line, String text) {
     List<String> lines = text.lines().toList();
     String above = line > 1 ? lines.get(line - 2).strip() : "";

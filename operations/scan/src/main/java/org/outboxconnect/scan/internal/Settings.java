@@ -65,7 +65,8 @@ final class Settings {
                         file.getProperty(key),
                         (one, other) -> one + "," + other));
       } else {
-        // Maven replaces @name@ before Spring reads the file, and YAML reserves that character.
+        // Remove the @ that starts a Maven placeholder such as @name@, because YAML reserves that
+        // character. Maven replaces those before Spring reads the file.
         Iterator<Object> documents =
             new Load(LoadSettings.builder().build())
                 .loadAllFromString(text.replace(" @", " "))

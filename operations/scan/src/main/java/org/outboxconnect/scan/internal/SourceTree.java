@@ -30,7 +30,7 @@ public final class SourceTree extends SimpleFileVisitor<Path> {
 
   private final Path root;
 
-  /** By path relative to the root, with forward slashes. */
+  /** The files to scan, by their path relative to the root, with forward slashes. */
   final Map<String, Path> files = new TreeMap<>();
 
   /** Paths that could not be scanned, with the reason. */
@@ -58,7 +58,7 @@ public final class SourceTree extends SimpleFileVisitor<Path> {
   @Override
   public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
     String name = String.valueOf(directory.getFileName());
-    // Below src/main these names are packages.
+    // Below src/main, a directory with a name such as build or test is a package, and is scanned.
     boolean isPackage = directory.toString().replace('\\', '/').contains("/src/main/");
     boolean skip =
         ALWAYS_SKIPPED.matcher(name).matches() || (!isPackage && SKIPPED.matcher(name).matches());

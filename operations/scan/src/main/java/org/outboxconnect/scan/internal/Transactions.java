@@ -67,8 +67,8 @@ final class Transactions {
   }
 
   /**
-   * The routine, or the method of its bean that leads to it and on which an annotation takes
-   * effect.
+   * Returns the method on which {@code @Transactional} would take effect: the routine itself, or
+   * the method of its bean that leads to it.
    */
   Routine methodToAnnotate(Routine routine) {
     return outermost(routine, new HashSet<>());
@@ -89,7 +89,10 @@ final class Transactions {
     return bypassesProxy(caller) || !(target.hasOwnTransaction || target.scope.isDetached());
   }
 
-  /** Spring ignores {@code @Transactional} when a bean calls its own method. */
+  /**
+   * Whether a Spring bean calls its own method, in which case Spring ignores {@code
+   * @Transactional}.
+   */
   private boolean bypassesProxy(Place caller) {
     return caller.call().receiver().isEmpty()
         && types.importsFrom(caller.routine().path, "org.springframework.");

@@ -24,7 +24,8 @@ final class Types {
   }
 
   /**
-   * The name is qualified in Java. In the other languages it is one word of an import statement.
+   * Records an import of a file. The name is qualified in Java. In the other languages it is one
+   * word of an import statement.
    */
   void addImport(String path, String name) {
     imports.computeIfAbsent(path, any -> new HashSet<>()).add(name);
@@ -50,7 +51,10 @@ final class Types {
     return isSubtype(one, other) || isSubtype(other, one);
   }
 
-  /** Call it only after all types are added. */
+  /**
+   * Returns a type and all its supertypes. Call it only after all types are added, because the
+   * result is cached.
+   */
   Set<String> withAncestors(String type) {
     return ancestors.computeIfAbsent(type, this::collectAncestors);
   }
