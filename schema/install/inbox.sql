@@ -15,7 +15,7 @@ END IF;
 SET LOCAL check_function_bodies = off;
 
 EXECUTE pg_catalog.replace($source$
--- The uninstall of 0.6.0 and earlier does not know these two functions, and leaves them behind.
+-- Drops two leftover functions. The uninstall of 0.6.0 and earlier does not know them, and leaves them behind.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -36,7 +36,7 @@ CREATE TABLE inbox (
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
 );
 
--- A plain index: the cheaper BRIN reads the whole table again once freed pages have been reused.
+-- This is a B-tree index, because the cheaper BRIN reads the whole table again once freed pages have been reused.
 CREATE INDEX inbox_received_at ON inbox (received_at);
 
 COMMENT ON TABLE inbox IS
@@ -106,8 +106,8 @@ CREATE TABLE inbox_parked (
   CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
 );
 
--- Finds the first record of a key at once, however many wait behind it. Partial, so that a planner
--- without statistics never takes it in place of the primary key.
+-- Finds the first record of a key at once, however many wait behind it. The index is partial, so that a planner without
+-- statistics never uses it in place of the primary key.
 CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
   WHERE key_hash IS NOT NULL;
 
@@ -128,7 +128,7 @@ COMMENT ON COLUMN inbox_parked.retry IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The table that is there becomes the default partition: no row is moved.
+-- The existing table becomes the default partition, so no row is moved.
 CREATE FUNCTION inbox_create_partitioned(days_ahead integer DEFAULT 7) RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -167,7 +167,8 @@ COMMENT ON FUNCTION inbox_create_partitioned(integer) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A new table that is attached, and not CREATE TABLE ... PARTITION OF: that would lock out all consumers.
+-- Creates each partition as a new table, and then attaches it. CREATE TABLE ... PARTITION OF would lock out all
+-- consumers.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -263,7 +264,8 @@ $procedure$;
 COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
 
--- One attempt in one transaction. Never waits for long: all consumers wait behind a waiting lock.
+-- Makes one attempt, in one transaction, to drop an empty partition. It returns why the partition was kept, or NULL. It
+-- never waits for long, because all consumers queue behind a lock request.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'
@@ -497,8 +499,9 @@ $function$;
 COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with time zone, integer) IS
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
--- A message can be set aside at one offset and applied at another. Its dead letter outlives every
--- retention of the source topic, and a redrive would apply it again once the inbox has forgotten it.
+-- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
+-- and applied at another. Its dead letter outlives every retention of the source topic, and a redrive would apply it
+-- again once the inbox has pruned its ID.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -513,8 +516,9 @@ $function$;
 
 COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of inbox_prune.';
 
--- From "after" on, because whoever begins at the oldest row each time steps over all that it has deleted
--- until vacuum comes.
+-- Deletes a batch of the rows that one table or partition received before "until", and returns their number and the
+-- time that it has reached. It starts at "after", because a scan from the oldest row would step over all deleted rows
+-- until VACUUM removes them.
 CREATE FUNCTION inbox_delete_rows(
   part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
 )
@@ -540,8 +544,8 @@ $function$;
 COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
   'Part of inbox_prune.';
 
--- Empties the oldest partition that holds nothing but old messages. Only that table is locked, and those
--- who want it wait for a moment: nobody but a consumer of messages as old as it.
+-- Truncates the oldest partition that has only messages from before "until", and returns their number. It locks only
+-- that partition, so only a consumer of equally old messages has to wait for a moment.
 CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'
@@ -579,13 +583,14 @@ COMMENT ON FUNCTION inbox_empty_partition(timestamp with time zone) IS 'Part of 
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Repeats are rare, and ON CONFLICT makes each row pay for them: it searches the index once more, takes a
--- lock and writes a second WAL record. So a plain insert comes first. Little is lost when that fails: repeats
--- are older than the rest, and ids of version 7 sort by age.
+-- Tries a plain insert first, and uses ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
+-- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
+-- when the plain insert fails, because duplicates are older than the rest, and version 7 IDs sort by age.
 --
--- Both insert in the order of the ids, or two batches that overlap could wait for each other.
+-- Both statements insert in the order of the IDs, or two batches that overlap could wait for each other.
 --
--- No search_path of its own: it finds the inbox that an INSERT of its caller finds, and has no more rights.
+-- The function has no search_path of its own, so it finds the inbox that an INSERT of its caller finds. It has only the
+-- caller's privileges.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 AS $function$
@@ -638,7 +643,8 @@ COMMENT ON FUNCTION inbox_record_local(text, uuid[]) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
+-- only in optional arguments, but then rejects calls as ambiguous.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -665,7 +671,7 @@ $block$;
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
+-- Sets the owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -707,7 +713,8 @@ $block$;
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The consumer looks up the key of every record, and would fail at one that the encoding cannot represent.
+-- Requires a database in UTF8. The consumer looks up the key of every record, and would fail at one that the encoding
+-- cannot represent.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -719,7 +726,8 @@ BEGIN
 END
 $block$;
 
--- Neither keys nor IDs. Without USAGE on the schema, a grant on the table has no effect.
+-- Lets monitors read the dead letters, but neither their keys nor their IDs. Without USAGE on the schema, a grant on
+-- the table has no effect.
 GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
 DO $block$
 BEGIN

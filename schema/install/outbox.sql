@@ -29,9 +29,9 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- What the relay could never deliver is refused here: further on, one bad row stops all the others.
-  -- COLLATE "C" keeps the meaning of a-z and of a blank apart from the database's locale. PostgreSQL
-  -- parses the conditions anew for each INSERT, so long ones cost more than long values.
+  -- The constraints refuse what the relay could never deliver, because there one bad row would stop all the others.
+  -- COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL parses the
+  -- conditions again for each INSERT, so long conditions cost more than long values.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
   -- Kafka allows 249 characters, '.events' takes 7.
@@ -39,26 +39,26 @@ CREATE TABLE outbox (
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
-  -- The relay sets these itself, and stops at a row that does, too.
+  -- The relay sets these headers itself, and stops at a row that also has one of them.
   CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
     silent => true)),
-  -- Both together stay below the 1 MiB that Kafka's producer and broker accept by default. The text
-  -- is measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072.
-  -- A binary payload is stored as Base64, which is a third longer.
+  -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. The text is
+  -- measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072. A binary payload is stored as
+  -- Base64, which is a third longer.
   CONSTRAINT outbox_payload_size CHECK (
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
   CONSTRAINT outbox_key_and_headers_size CHECK (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- Transient rows are born with published_at set, so they never touch this index.
+-- Transient rows are inserted with published_at set, so they never touch this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
--- A transient table consists of dead rows. The default of 20 % counts from a table that is empty, and
--- the cost delay lets it grow faster than it is cleaned. How often the launcher looks at all is
--- autovacuum_naptime, a setting of the server.
+-- Makes autovacuum run early and at full speed, because a transient table consists of dead rows. The default threshold
+-- of 20 % counts from a table that is empty, and the cost delay lets the table grow faster than it is cleaned. The
+-- server setting autovacuum_naptime decides how often the launcher checks at all.
 ALTER TABLE outbox SET (
   autovacuum_vacuum_scale_factor = 0,
   autovacuum_vacuum_threshold = 1000,
@@ -68,9 +68,9 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- Finds what outbox_cleanup deletes. Transient rows are born with published_at = created_at, the now() of
--- one transaction; rows that are published later differ. So a transient insert never touches this index.
--- See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+-- Finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at, the now() of
+-- one transaction, whereas the two differ in rows that are published later. So a transient insert never touches this
+-- index. See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
@@ -140,7 +140,7 @@ COMMENT ON COLUMN outbox_adoptions.is_salted IS
   'Private: whether derived UUIDs also depend on the row, so that a reused ID gets another one.';
 COMMENT ON COLUMN outbox_adoptions.trigger_version IS 'Private: 1 for a trigger from before V13.';
 
--- It has the constraints of an outbox, but not the columns by which relays recognise one.
+-- This table has the constraints of an outbox, but not the columns by which relays recognise one.
 CREATE TABLE outbox_adoption_queue (
   LIKE outbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS,
   adoption_id uuid   NOT NULL,
@@ -182,11 +182,12 @@ COMMENT ON TABLE outbox_adoption_held IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A deleted row stays in its index until VACUUM removes it, which a long snapshot prevents. A statement that looks for
--- the first row would pass all that a drained backlog has left. So the relay notes where each such scan can start.
+-- Records where the relay's repeated scans can start. A deleted row stays in its index until VACUUM removes it, which a
+-- long snapshot prevents. A statement that looks for the first row would otherwise pass all that a drained backlog has
+-- left.
 --
--- Losing a bookmark costs only time; outbox_note_new_rule explains its own row.
--- An unlogged table writes no WAL, and joins no publication of all tables.
+-- The table is unlogged, so it writes no WAL, and joins no publication of all tables. Losing a bookmark costs only
+-- time; outbox_note_new_rule explains why its own row may be lost too.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,
@@ -229,7 +230,7 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- A table of its own, so that neither the outbox tables nor the transient write path change.
+-- The flags have a table of their own, so that neither the outbox tables nor the transient write path change.
 CREATE TABLE outbox_fallback (
   outbox_table      regclass NOT NULL,
   lsn               pg_lsn   NOT NULL,
@@ -276,7 +277,7 @@ CREATE TABLE outbox_reads (
   PRIMARY KEY (slot_name, outbox_table)
 );
 
--- The link only makes it change owner, and be dropped, with the other objects.
+-- OWNED BY only makes the sequence change owner, and be dropped, with the other objects.
 CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
 COMMENT ON SEQUENCE outbox_separator IS
   'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
@@ -343,7 +344,8 @@ COMMENT ON COLUMN outbox_copying.spilled_at IS
 COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
--- Not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail once its type changes.
+-- These values are not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail
+-- once its type changes.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,
   copy_after interval
@@ -378,6 +380,7 @@ CREATE TABLE outbox_held (
   transaction_id bigint,
   relation bytea,
   change bytea,
+  stored_lsn pg_lsn,
   PRIMARY KEY (slot_name, place)
 );
 
@@ -397,6 +400,8 @@ COMMENT ON COLUMN outbox_held.place IS
   'Rises in the order of the slot. Spilled events have their own, negative sequence.';
 COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
 COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
+COMMENT ON COLUMN outbox_held.stored_lsn IS
+  'For a fallback row, the end of the WAL when it was stored here. The slot''s copy of the row lies before it.';
 COMMENT ON COLUMN outbox_held.aggregate_hash IS
   'Of the original aggregate type and ID. Events with the same hash leave in the order of place. NULL for a spilled event.';
 COMMENT ON COLUMN outbox_held.state IS
@@ -430,21 +435,21 @@ CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,
   event_id uuid NOT NULL,
-  covers_earlier boolean NOT NULL DEFAULT false,
+  fallback_of regclass,
   PRIMARY KEY (slot_name, lsn, event_id)
 );
 
 CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
 
-COMMENT ON COLUMN outbox_held_discards.covers_earlier IS
-  'The event was a fallback row, whose LSN is unknown. Then lsn is the end of the WAL at the command, and the row covers every earlier change with this ID.';
+COMMENT ON COLUMN outbox_held_discards.fallback_of IS
+  'The outbox, if the event was a fallback row. Then lsn is its stored_lsn, and the row covers every earlier change of that outbox with this ID.';
 
 COMMENT ON TABLE outbox_held_discards IS
   'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Small and hot for outbox_mark_published, and tells a slot's rows from those of the slot before it.
+-- This small, frequently updated table lets outbox_mark_published tell a slot's rows from those of the slot before it.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,
@@ -474,8 +479,8 @@ COMMENT ON COLUMN outbox_marks.noted_lsn IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- WAL position at which a partition had all rows that it will ever get. A slot that has confirmed this
--- position has confirmed them all.
+-- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has
+-- confirmed them all.
 CREATE TABLE outbox_partition_ends (
   partition regclass    NOT NULL,
   ends      timestamptz NOT NULL,
@@ -505,7 +510,8 @@ COMMENT ON TABLE outbox_discarded IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Not a column of the registry: that would break the cached plans of open sessions, and wait for pg_dump.
+-- These times are not columns of the registry: adding one there would break the cached plans of open sessions, and wait
+-- for pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,
@@ -680,7 +686,7 @@ CREATE TABLE outbox_relay_topics (
   declared_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp()
 );
 
--- A long list would not fit into a key.
+-- The whole row is the replica identity, because a long list of topics would not fit into a key.
 ALTER TABLE outbox_relay_topics REPLICA IDENTITY FULL;
 
 COMMENT ON TABLE outbox_relay_topics IS 'Private: the explicit.topics that each relay has declared.';
@@ -721,9 +727,10 @@ COMMENT ON FUNCTION outbox_allow_binary(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Six untyped arguments fit the row form and the array form equally well. Only a form that takes text throughout wins
--- against both, and it also wins if just one of the first three is typed. A driver would then infer text for the last
--- three, and could no longer pass an object or a UUID. So this form exists only on request.
+-- Adds a form of each write function that takes six text arguments. Six untyped arguments fit the row form and the
+-- array form equally well. Only a form that takes text throughout wins against both, and it also wins if just one of
+-- the first three is typed. A driver would then infer text for the last three, and could no longer pass an object or a
+-- UUID. So this form exists only on request.
 CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -748,7 +755,8 @@ COMMENT ON FUNCTION outbox_allow_untyped(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- PostgreSQL prepares a constraint again for each statement, but keeps the plans of a function.
+-- Checks the event rules in a function, which is faster than separate constraints. PostgreSQL prepares a constraint
+-- again for each statement, but keeps the plans of a function.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean
@@ -803,6 +811,8 @@ COMMENT ON FUNCTION outbox_check_event(oid, text, text, text, jsonb, jsonb, time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Creates an overload of <table><mode> that converts its arguments and calls the existing form. It starts with the
+-- owner and the privileges of that form. Nothing happens if the overload exists, or if that form does not.
 CREATE FUNCTION outbox_create_overload(
   outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -913,7 +923,7 @@ COMMENT ON FUNCTION outbox_create_writer(outbox_registry, text, boolean, regtype
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- It reads only the template for placeholders, so a part can contain any text of the user's.
+-- Searches only the template for placeholders, so a part can contain any text of the user's.
 CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -935,7 +945,8 @@ COMMENT ON FUNCTION outbox_fill(text, jsonb) IS 'Private: replaces each {{name}}
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The qualified name of the function that writes to an outbox in the given mode.
+-- Returns the qualified name of the function that writes to an outbox in the given mode. A partitioned outbox has no
+-- _write, so it gets _append instead.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -948,6 +959,8 @@ COMMENT ON FUNCTION outbox_function_name(regclass, text) IS 'Private: part of ou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Generates all write functions of an outbox, including their wrappers and overloads. It also relaxes the table's
+-- constraints for binary payloads, and creates its replay trigger.
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1012,8 +1025,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
--- It edits the existing conditions, so a size limit that was changed stays. Every row meets the new conditions, so
--- NOT VALID only saves the scan.
+-- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and
+-- tombstones. It edits the existing conditions, so a size limit that was changed stays. Every row meets the new
+-- conditions, so NOT VALID only saves the scan.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -1100,6 +1114,7 @@ COMMENT ON FUNCTION outbox_create_wrapper(regclass, text, text, text, text, text
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay.
 -- A write mode is a preference: if the relay would not see that form of event, the function writes one that it sees.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
@@ -1228,8 +1243,8 @@ COMMENT ON FUNCTION outbox_note_payloads(regclass, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- What PostgreSQL says when it refuses a row, with the same fields, but nothing of the event. Strict: when
--- no column is null and no rule broken, they are not called, and give the NULL that coalesce passes over.
+-- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the
+-- event's content. It is STRICT: if no column is null, it is not called, and gives a NULL that coalesce passes over.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -1243,6 +1258,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
 
+-- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the
+-- event's content. It is STRICT: if no rule is broken, it is not called, and gives a NULL that coalesce passes over.
 CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -1258,6 +1275,8 @@ COMMENT ON FUNCTION outbox_refuse(text, text, text) IS 'Private: part of the wri
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Raises the error for a write that has affected fewer rows than it was given events, as happens if a trigger or a rule
+-- skips rows.
 CREATE FUNCTION outbox_refuse_trigger(outbox text, given bigint, seen bigint) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1342,7 +1361,8 @@ COMMENT ON FUNCTION outbox_rules(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The statements see six arrays of one length, no NULL among the IDs, and no header that names a topic.
+-- Returns the body of a write function's array form, which checks the arguments and then runs the given statements.
+-- These see six arrays of one length, no NULL among the IDs, and no header that names a topic.
 --
 -- Released tools find an outbox by the text "coalesce(given.id, SCHEMA.outbox_uuidv7()".
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
@@ -1431,7 +1451,8 @@ COMMENT ON FUNCTION outbox_template_array_form(outbox_registry, jsonb, text) IS 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The statement that refuses every message, if there is a rule that a message can't be held to; otherwise NULL.
+-- Returns a statement that refuses every logical decoding message, if the outbox has a constraint that cannot be
+-- checked for a message. Otherwise it returns NULL.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1454,8 +1475,9 @@ COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_cr
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- WAL_MESSAGE: no row, only a message in the WAL. The rules are those of the table, read from the catalog when the
--- function is generated, and applied in PostgreSQL's order: columns that must not be null, then constraints by name.
+-- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The rules are
+-- those of the table, read from the catalog when the function is generated, and applied in PostgreSQL's order: columns
+-- that must not be null, then constraints by name.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1556,8 +1578,8 @@ COMMENT ON FUNCTION outbox_template_message(regclass, jsonb, boolean) IS 'Privat
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Each write function has a row form for one event, and an array form. Both are filled from the same templates, and
--- these parts are all that differs.
+-- Returns the values for the placeholders in the templates of a write function. Each write function has a row form for
+-- one event, and an array form. Both are filled from the same templates, and these parts are all that differs.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1627,7 +1649,8 @@ COMMENT ON FUNCTION outbox_template_parts(regclass, boolean) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Released tools recognize V20 by this function, so it has to stay.
+-- Returns the statement with which an array form calls outbox_refuse_trigger. Released tools recognize V20 by this
+-- function, so it has to stay.
 CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1639,7 +1662,7 @@ COMMENT ON FUNCTION outbox_template_refusal(regclass, regproc, text) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- RETAINED: the rows stay until housekeeping removes them.
+-- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1674,7 +1697,8 @@ COMMENT ON FUNCTION outbox_template_retained(outbox_registry, jsonb) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Nearly every call writes one event, so this form builds no arrays. The array form has the reasons for refusing a call.
+-- Returns the body of a write function's row form, around the given statements. Nearly every call writes one event, so
+-- this form builds no arrays. It passes a call that may have to be refused to the array form, which reports the reason.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1717,7 +1741,7 @@ COMMENT ON FUNCTION outbox_template_row_form(outbox_registry, jsonb, text) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes fallback rows unless every slot works. A session caches a successful check: see
+-- Returns the statements that write fallback rows unless every slot works. A session caches a successful check: see
 -- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
 -- statistics from a file, so functions generated there cache nothing.
 --
@@ -1785,7 +1809,8 @@ COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: par
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- TRANSIENT: inserts and deletes in one call. The relay reads the insert from the WAL, so the table stays empty.
+-- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
+-- the WAL, so the table stays empty.
 --
 -- The function turns sequential scans off, because the planner prefers one on an empty table. See
 -- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
@@ -1852,8 +1877,9 @@ COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- One implementation for all versions, although 18 has uuidv7(): a dump can be restored anywhere.
--- Milliseconds, then 12 bits of the fraction of one, then random bits (RFC 9562, method 3).
+-- Generates the UUID in the same way on all server versions, although PostgreSQL 18 has uuidv7(), so that a dump can be
+-- restored anywhere. It has the milliseconds, then 12 bits for the fraction of a millisecond, then random bits (RFC
+-- 9562, method 3).
 CREATE FUNCTION outbox_uuidv7() RETURNS uuid
 LANGUAGE sql VOLATILE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
@@ -1870,7 +1896,8 @@ COMMENT ON FUNCTION outbox_uuidv7() IS 'Returns a new event ID: a UUIDv7 with mi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A procedure that commits can have no SET clause, so the work is in functions.
+-- Runs the steps of an adoption, and commits between them. A procedure that commits can have no SET clause, so the work
+-- is in functions.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
   header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
@@ -2024,7 +2051,8 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_warn_order(outbox_adoptions) IS
   'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
 
--- PL/pgSQL cannot catch the error of a COMMIT in a transaction block, but that error shows this name.
+-- Commits, and therefore fails in a transaction block. PL/pgSQL cannot catch that error, but the error shows this
+-- procedure's name, which tells the caller what to do.
 CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
 LANGUAGE plpgsql
 AS $procedure$
@@ -2336,6 +2364,7 @@ COMMENT ON FUNCTION outbox_adoption_is_schedule(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether SQL code contains a name as a whole word, ignoring case.
 CREATE FUNCTION outbox_adoption_mentions(code text, name text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -2393,6 +2422,8 @@ COMMENT ON FUNCTION outbox_adoption_other_columns(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the code and the message of a fault in one of the adoptions that forward to an outbox, or NULLs if none has
+-- one.
 CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -2540,7 +2571,9 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Lets OutboxWriter and housekeeping use the adopted table's name. Events take their ID from its sequence while that exists.
+-- Creates write functions that are named after the adopted table, and grants the privileges that they and housekeeping
+-- need. OutboxWriter and housekeeping can then use that table's name. Events take their ID from its sequence while that
+-- exists.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2602,6 +2635,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_aliases(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
+-- Reports a finished adoption in a notice. It warns if the previous relay's slot was not taken over, and about other
+-- tables in the publication that look like outboxes.
 CREATE FUNCTION outbox_report_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2905,6 +2940,8 @@ COMMENT ON FUNCTION outbox_check_adoptions() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. It
+-- refuses if some inserts are not being forwarded, because the rows may then be unpublished.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2966,7 +3003,7 @@ COMMENT ON FUNCTION outbox_cleanup_adopted(regclass, timestamp with time zone, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The base type of a column, or NULL if it does not exist.
+-- Returns the base type of a column, or NULL if the column does not exist.
 CREATE FUNCTION outbox_column_type(source_table regclass, column_name text) RETURNS regtype
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2979,6 +3016,7 @@ COMMENT ON FUNCTION outbox_column_type(regclass, text) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Counts the rows of an adopted table that have yet to be sent, and all of its rows.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2995,6 +3033,8 @@ COMMENT ON FUNCTION outbox_count_unsent(outbox_adoptions) IS 'Private: part of o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Describes an adoption's mapping for the operator: the mapped columns, the columns that are not sent, and what inserts
+-- must satisfy.
 CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3013,7 +3053,7 @@ COMMENT ON FUNCTION outbox_describe_adoption(outbox_adoptions) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes up to 250 queued events to the outbox.
+-- Writes queued events to the outbox in batches of 250, and at most 20 batches per call.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3338,7 +3378,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
 
--- Each element is "column" or "column:header".
+-- Checks the argument header_columns, and converts it to a JSON object with the column of each header. Each element is
+-- "column" or "column:header".
 CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3464,6 +3505,8 @@ COMMENT ON FUNCTION outbox_marker_obstacle(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Combines the headers that an adopted row stores with the added ones, which take precedence. It drops the stored
+-- headers that the relay sets itself.
 CREATE FUNCTION outbox_merge_headers(stored text, added jsonb) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -3477,7 +3520,8 @@ COMMENT ON FUNCTION outbox_merge_headers(text, jsonb) IS 'Private: part of outbo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writers queue behind a lock request, so it gives up after max_pause. The first lock blocks no writer, and ends an autovacuum.
+-- Tries to lock a table against writers, and returns whether it has the lock. Writers queue behind a lock request, so
+-- it gives up after max_pause. The first of its two locks blocks no writer, and ends an autovacuum.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql
@@ -3671,6 +3715,8 @@ COMMENT ON FUNCTION outbox_plan_backlog(outbox_adoptions, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Queues the events that the previous relay has not published, and returns their number. If they come from a slot, it
+-- also lets the outbox take that slot over.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3691,7 +3737,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_queue_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- The rest of a query after FROM, for the unpublished events in their order.
+-- Returns the part of a query after FROM that selects the unpublished events in their order, from the slot or from the
+-- table.
 CREATE FUNCTION outbox_template_backlog(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3716,7 +3763,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- The outbox moves to the previous relay's slot, unless it has a relay or a slot of its own.
+-- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3750,6 +3797,7 @@ COMMENT ON FUNCTION outbox_take_slot(outbox_adoptions) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3782,7 +3830,8 @@ COMMENT ON FUNCTION outbox_queue_held(outbox_adoptions) IS 'Private: part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Queues the rows that "source" selects, before all rows that the trigger queues. Those may be among them.
+-- Queues the rows that "source" selects, before all rows that the trigger queues. The trigger may have queued some of
+-- the same rows.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3822,6 +3871,8 @@ COMMENT ON FUNCTION outbox_queue_rows(outbox_adoptions, text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Raises the error with which an adoption is refused. For outboxctl, it writes the arguments in the hint as
+-- command-line options.
 CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3915,7 +3966,8 @@ COMMENT ON FUNCTION outbox_save_adoption(outbox_adoptions) IS 'Private: part of 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The connector skips the rows of other tables, and then confirms them. In another relay's slot, these can be events.
+-- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of other tables, and then
+-- confirms them. In another relay's slot, those rows can be undelivered events of a table that has yet to be adopted.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4118,8 +4170,8 @@ COMMENT ON FUNCTION outbox_template_forwarder(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The mapping: a select list that turns a row named "new" into an event. It parses no JSON, so it cannot fail. The relays
--- send the member __outbox.id as the header id.
+-- Returns a select list that turns a row named "new" into an event. The list parses no JSON, so it cannot fail. The
+-- relays send the member __outbox.id as the header id.
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4154,7 +4206,8 @@ $function$;
 COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
--- Any other ID becomes a version 8 UUID, which is the same each time the row is mapped.
+-- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID becomes a version 8 UUID, which is
+-- the same each time the row is mapped.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4168,7 +4221,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_event_id(uuid, text) IS 'Private: part of outbox_adopt.';
 
--- Reads the text of java.util.Properties, in which Debezium's outbox stores a trace context.
+-- Converts the text format of java.util.Properties to a JSON object. Debezium's outbox stores a trace context in that
+-- format.
 CREATE FUNCTION outbox_properties(properties text) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -4184,7 +4238,8 @@ COMMENT ON FUNCTION outbox_properties(text) IS 'Private: part of outbox_adopt.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The table's own record of what is published: a condition for the other rows, and the value that marks a row.
+-- Returns two SQL fragments for the column in which an adopted table records what is published: the condition for
+-- unpublished rows, and the assignment that marks a row.
 CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4300,6 +4355,7 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
+-- Moves a bookmark to the commit time of an outbox's oldest event that is in one of these states in outbox_held.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4326,9 +4382,9 @@ COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass, text, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Delivery relies on these bookmarks, so each is proven. A writer locks outbox_fallback before it reads the LSN of its
--- flag, and keeps the lock until its commit is visible. If nobody has that lock, every flag below an LSN that was read
--- beforehand is therefore visible to the next statement: that LSN is settled.
+-- Moves a shard's bookmark only as far as is proven safe, because delivery relies on it. A writer locks outbox_fallback
+-- before it reads the LSN of its flag, and keeps the lock until its commit is visible. If nobody has that lock, every
+-- flag below an LSN that was read beforehand is therefore visible to the next statement: that LSN is settled.
 CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -4373,9 +4429,10 @@ COMMENT ON FUNCTION outbox_advance_flag_bookmark(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A row can commit after one with a higher position. Its writer locks the outbox before it gets that position, and keeps
--- the lock until its commit is visible. So one call notes the last position and the transactions that have the lock,
--- and that position is settled for the first later call that finds none of them.
+-- Moves the bookmark only as far as a settled position, below which no further row can appear. A row can commit after
+-- one with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
+-- commit is visible. So one call notes the last position and the transactions that have the lock, and that position is
+-- settled for the first later call that finds none of them.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -4430,7 +4487,8 @@ COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A bookmark expires first for the relay that maintains it, so that readers never have to scan from the beginning.
+-- Reads a bookmark, unless it has expired or its basis has changed. A bookmark expires first for the relay that
+-- maintains it, so that readers never have to scan from the beginning.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4520,7 +4578,8 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Restarting the sequence replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
+-- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox. Restarting the sequence
+-- replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4533,7 +4592,8 @@ COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Only recovery adds flags with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
+-- Returns a value that changes whenever flags may have been added before a shard's bookmark. Only recovery adds flags
+-- with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4554,7 +4614,8 @@ COMMENT ON FUNCTION outbox_flag_basis(regclass, integer, integer) IS 'Private: t
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Every event that is held or spilled takes a new place. A change of state keeps its time and its kind.
+-- Returns a value that changes whenever an event is held, or whenever one is spilled, because each takes a new place. A
+-- change of state does not affect it, because the event keeps its time and its kind.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4582,7 +4643,8 @@ COMMENT ON FUNCTION outbox_needs_bookmarks(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- It writes only a change, because a long snapshot would keep every version of the row.
+-- Stores a bookmark. Unless it renews the bookmark, it writes only a change, because a long snapshot would keep every
+-- version of the row.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4619,8 +4681,9 @@ COMMENT ON FUNCTION outbox_void_flag_bookmarks(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction has
--- written to the table. The locks last until the commit that adds the tables.
+-- Waits for the open writers of tables that join a publication, by locking those tables, on the server versions that
+-- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a
+-- transaction has written to the table. The locks last until the commit that adds the tables.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4870,7 +4933,8 @@ $function$;
 COMMENT ON FUNCTION outbox_cdc_fallback(text, text, integer) IS
   'Private: the oldest fallback rows that the connector of a slot has to publish.';
 
--- Statistics from before an outage show an empty table, and the planner would then sort the whole backlog.
+-- Returns the oldest flags of a shard's fallback rows. It disables sorting, because statistics from before an outage
+-- show an empty table, and the planner would then sort the whole backlog.
 CREATE FUNCTION outbox_next_flags(outbox regclass, shards integer, shard integer, max_rows integer) RETURNS SETOF outbox_fallback
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_sort = off
@@ -4887,7 +4951,8 @@ COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Every slot receives every message, and any role can write one.
+-- Decides which logical decoding messages are meant for a slot. Every slot receives every message, and any role can
+-- write one.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -4907,7 +4972,8 @@ COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- After a move to another server, the LSN alone could belong to either WAL.
+-- Compares both the LSN and the commit time of an offset with the slot's retirement. After a move to another server,
+-- the LSN alone could belong to either WAL.
 CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5120,7 +5186,7 @@ COMMENT ON FUNCTION outbox_cdc_watch(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- What the operator has to do next, in the order of the procedure.
+-- Returns what the operator has to do next. The checks are in the order of the resharding procedure.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text
 LANGUAGE sql
@@ -5163,9 +5229,9 @@ COMMENT ON FUNCTION outbox_change_obstacle(integer, integer, regclass, name, nam
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The new connectors go on where the old ones have stopped, so nobody waits, and only delivery pauses. Nothing
--- is lost, because the old slots have confirmed all that lies before the new ones; the order holds, because
--- the old connectors have ended before a new one starts. See
+-- Changes the number of shards without a lock. The new connectors continue where the old ones have stopped, so no
+-- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all that lies before
+-- the new ones. The order holds, because the old connectors have stopped before a new one starts. See
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
@@ -5213,8 +5279,9 @@ COMMENT ON FUNCTION outbox_change_shards(integer, integer, regclass, name, name)
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Aurora does not support pg_walfile_name. From a promotion until the next checkpoint, only the recovery record has the new
--- timeline. That checkpoint clears the record, so the record is read first.
+-- Returns the server's system identifier and timeline. Aurora does not support pg_walfile_name. From a promotion until
+-- the next checkpoint, only the recovery record has the new timeline. That checkpoint clears the record, so the record
+-- is read first.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -5344,7 +5411,8 @@ COMMENT ON FUNCTION outbox_prune_flags(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The rows of the catalog by which the publications of all shards have the table, and their versions.
+-- Returns the OIDs and versions of the catalog rows that put the table into the publications of all shards. The result
+-- changes if a publication is altered, or if the table is removed and added again.
 CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -5361,8 +5429,8 @@ COMMENT ON FUNCTION outbox_publication_entry(regclass, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The conditions are those under which outbox_write deletes its row, which says them without words for
--- the sake of speed; RelayObstacleIT holds the two together.
+-- Checks the slot and the publication of each shard. The conditions are those under which outbox_write deletes its row.
+-- For speed, that function tests them without building a message. RelayObstacleIT checks that the two agree.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text
@@ -5396,6 +5464,8 @@ COMMENT ON FUNCTION outbox_relay_obstacle(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns why the slot of one shard would not deliver a row that is inserted now, or NULL. It turns the code from
+-- outbox_slot_check into a message.
 CREATE FUNCTION outbox_shard_obstacle(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5469,8 +5539,10 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- By plpgsql, which looks only at what it runs: PostgreSQL 14 has none of this. A publication that has the
--- whole schema, too, doesn't filter, and neither does one that shows partitions under their own names.
+-- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. A publication
+-- that also has the whole schema does not filter, and neither does one that shows partitions under their own names. The
+-- function uses PL/pgSQL, which resolves only the statements that it runs, because PostgreSQL 14 lacks these catalog
+-- entries.
 CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -5687,8 +5759,9 @@ COMMENT ON FUNCTION outbox_end_copying(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Otherwise they would look like progress once the clock has reached them. With acknowledged_at at -infinity, writers
--- copy every event, and outbox_beat distrusts the connector, which can still report times of the former clock.
+-- Discards the stored times that lie in the future, which would otherwise look like progress once the clock has reached
+-- them. With acknowledged_at at -infinity, writers copy every event, and outbox_beat distrusts the connector, which can
+-- still report times of the former clock.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -5717,7 +5790,8 @@ COMMENT ON FUNCTION outbox_has_copies(text) IS 'Private: whether an outbox of a 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- outboxctl spill sets forced_at one second ahead.
+-- Compares a slot's stored times with the clock. It allows forced_at one more second, because outboxctl spill sets it
+-- that far ahead.
 CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5976,6 +6050,8 @@ COMMENT ON FUNCTION outbox_set_copy_after(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
+-- aggregate_id and event.
 CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6022,13 +6098,15 @@ COMMENT ON FUNCTION outbox_track_copies(text) IS 'Private: adds a slot to outbox
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, covers_earlier boolean)
+CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
-  SELECT (discard.lsn - '0/0')::bigint, discard.event_id, discard.covers_earlier FROM outbox_home.outbox_held_discards AS discard
+  SELECT (discard.lsn - '0/0')::bigint, discard.event_id, nspname || '.' || relname
+  FROM outbox_home.outbox_held_discards AS discard
+  LEFT JOIN pg_class AS class ON class.oid = discard.fallback_of LEFT JOIN pg_namespace AS home ON home.oid = relnamespace
   WHERE discard.event_id = ANY (event_ids) AND discard.slot_name || '' = slot
 $function$;
 
@@ -6102,6 +6180,8 @@ BEGIN
   DELETE FROM outbox_home.outbox_held_discards
   WHERE slot_name = slot AND lsn < passed_lsn
     AND NOT EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0);
+  -- A discard beyond the end of the WAL was restored from another server's dump, and could match a later event here.
+  DELETE FROM outbox_home.outbox_held_discards WHERE slot_name = slot AND lsn > outbox_home.outbox_wal_end();
 END
 $function$;
 
@@ -6239,16 +6319,18 @@ BEGIN
       names text[], types text[], texts text[], unless_discarded boolean)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
-    UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
+    UPDATE outbox_home.outbox_held AS held
+    SET place = given.new_place, lsn = given.lsn, stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held AS later
       WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
         AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes)
+    column_names, column_types, column_texts, bytes, stored_lsn)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
-         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END
   FROM given
   WHERE old_place IS NULL
     -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
@@ -6256,7 +6338,7 @@ BEGIN
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
       WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
-        AND (discard.lsn = given.lsn OR discard.covers_earlier AND given.lsn < discard.lsn) IS TRUE);
+        AND CASE WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn ELSE discard.fallback_of = given.outbox AND given.lsn < discard.lsn END);
   RETURN place_before;
 END
 $function$;
@@ -6340,12 +6422,19 @@ BEGIN
   END IF;
   SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
 
-  -- The event keeps its place, and its aggregate's later events stay behind it.
-  UPDATE outbox_home.outbox_held AS held
-  SET column_texts = ARRAY(
-    SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names);
-  is_parked := FOUND;
+  -- The event keeps its place, and its aggregate's later events stay behind it. It replaces the original, which the slot
+  -- can repeat.
+  WITH corrected AS (
+    UPDATE outbox_home.outbox_held AS held
+    SET column_texts = ARRAY(
+      SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+    WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names)
+    RETURNING held.slot_name, held.lsn, held.stored_lsn),
+  remembered AS (
+    INSERT INTO outbox_home.outbox_held_discards
+    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
+    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
+  SELECT EXISTS (SELECT FROM corrected) INTO is_parked;
   IF NOT is_parked AND parked IS NOT NULL THEN
     EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
   END IF;
@@ -6390,9 +6479,10 @@ BEGIN
     FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
       AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
     WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING held.slot_name, held.lsn, held.event_id)
+    RETURNING held.slot_name, held.lsn, held.stored_lsn, held.event_id)
   INSERT INTO outbox_home.outbox_held_discards
-  SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM corrected ON CONFLICT DO NOTHING;
+  SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
+  WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
@@ -6406,6 +6496,35 @@ $function$;
 
 COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]) IS
   'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Deletes what would publish a discarded fallback row, or the original of a corrected one: the row's flag, and the slot's
+-- copy of the row, which a restart can have queued behind it. The caller has locked outbox_held_slots, so that no relay
+-- stores another copy meanwhile.
+CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_held_discards WHERE fallback_of = outbox) THEN
+    RETURN;
+  END IF;
+  DELETE FROM outbox_home.outbox_fallback AS flag USING outbox_home.outbox_held_discards AS remembered
+  WHERE flag.outbox_table = outbox AND remembered.fallback_of = outbox AND remembered.event_id = flag.id AND flag.lsn <= remembered.lsn;
+  -- A copy that was itself corrected stays.
+  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
+  WHERE remembered.fallback_of = outbox AND held.event_id = remembered.event_id
+    AND (held.outbox_table = outbox AND held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held_discards AS own
+      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_delete_repeats(regclass) IS
+  'Private: deletes the flags and the queued copies of the fallback rows that an operator has discarded or corrected.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6423,10 +6542,11 @@ BEGIN
     DELETE FROM outbox_home.outbox_held
     WHERE event_id = ANY (event_ids)
       AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING slot_name, lsn, event_id),
+    RETURNING slot_name, lsn, stored_lsn, event_id),
   remembered AS (
     INSERT INTO outbox_home.outbox_held_discards
-    SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM deleted ON CONFLICT DO NOTHING)
+    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM deleted
+    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
   SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
@@ -6441,6 +6561,8 @@ COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the code and the message of the first problem with an outbox's held or spilled events: no connector sends
+-- them, or their topic is denied, missing, held or unavailable.
 CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -6528,6 +6650,8 @@ COMMENT ON FUNCTION outbox_pending_events(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
+-- so that the relay omits the event if the slot redelivers it.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6543,28 +6667,20 @@ BEGIN
   IF discard THEN
     WITH discarded AS (
       DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
-      RETURNING slot_name, lsn, event_id),
+      RETURNING slot_name, lsn, stored_lsn, event_id),
     remembered AS (
       INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM discarded ON CONFLICT DO NOTHING)
+      SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM discarded
+      WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
     SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
-      RETURNING slot_name, lsn, event_id),
-    remembered AS ( -- the stored event may have been corrected, so it replaces the slot's
-      INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM released ON CONFLICT DO NOTHING)
+      RETURNING event_id)
     SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
-  -- Deletes the slot's copy of a fallback row, which a restart can have queued behind that row.
-  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
-  WHERE remembered.event_id = ANY (resolved) AND remembered.covers_earlier AND held.event_id = remembered.event_id
-    AND (held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
-    AND NOT EXISTS (
-      SELECT FROM outbox_home.outbox_held_discards AS own
-      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
+  PERFORM outbox_home.outbox_delete_repeats(outbox);
   -- Recovery would bring a discarded event back, or the original of a corrected one.
   DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
   RETURN resolved;
@@ -6576,6 +6692,8 @@ COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Finishes a batch of corrected or discarded events by deleting their safety copies. After the last batch, it also
+-- makes the CDC relay read its held events again, and releases the changed events that the polling relay has parked.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -6589,6 +6707,7 @@ BEGIN
   -- The relays wait for the following locks, so only the last batch takes them.
   IF is_last THEN
     UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+    PERFORM outbox_home.outbox_delete_repeats(outbox);
   END IF;
   IF is_last AND parked IS NOT NULL THEN
     -- This includes the events that the relay has parked since this transaction changed them.
@@ -6604,7 +6723,8 @@ COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- NULL if nothing is known, or if what is known speaks of another server, slot or publication, or of other shards.
+-- Returns the position above which the slot has seen every row of the outbox. It is NULL if no baseline is recorded, or
+-- if the recorded one belongs to another server, slot, publication or number of shards.
 CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -6622,7 +6742,7 @@ COMMENT ON FUNCTION outbox_baseline(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- It also accepts an adopted table, and keeps the rows that wait for a replay.
+-- Deletes old published rows, except those that wait for a replay. It also accepts an adopted table.
 CREATE FUNCTION outbox_cleanup(
   keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
 ) RETURNS integer
@@ -6669,8 +6789,8 @@ COMMENT ON FUNCTION outbox_cleanup(interval, integer, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- What every shard has confirmed; NULL if one has no slot. The next one may be behind, so its rows would not
--- be published.
+-- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
+-- has no slot. That shard's next slot may be behind, so its rows would not be published.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6685,7 +6805,9 @@ COMMENT ON FUNCTION outbox_confirmed(name, integer) IS 'Part of outbox_mark_publ
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Debezium's own connector class does not publish fallback rows, and nothing else shows that its slot was recreated.
+-- Discards the baseline if there are fallback rows above it and no relay has registered, or if a partition was attached
+-- with rows above it. Debezium's PostgresConnector does not publish fallback rows, and nothing else shows that its slot
+-- was recreated.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6718,7 +6840,8 @@ COMMENT ON FUNCTION outbox_discard_stale_marks(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Rows that were loaded with their own positions can lie above the sequence.
+-- Takes the greater of the sequence's last value and the highest unpublished position. Rows that were loaded with their
+-- own positions can lie above the sequence.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -6737,7 +6860,8 @@ COMMENT ON FUNCTION outbox_highest_position(regclass) IS 'Private: a position th
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deliberately not max(position): rows that are not committed yet have positions, too.
+-- Returns the last position that the outbox's sequence has handed out. It does not use max(position), because rows that
+-- are not committed yet have positions too.
 CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -6799,8 +6923,9 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Two phases, because no row says when it was committed: note visible rows and then the end of the WAL,
--- which all their commits precede; mark them when the slot has confirmed that LSN. See
+-- Marks the rows that the previous call recorded, records the next batch, and returns how many it marked. It needs two
+-- phases, because no row says when it was committed. First it records the visible rows and then the end of the WAL,
+-- which all their commits precede. It marks them once the slot has confirmed that LSN. See
 -- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
@@ -6887,7 +7012,8 @@ COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The position is read after the slot was seen: what gets a higher one is committed after it.
+-- Records a new baseline for an outbox, and discards the rows that were recorded for marking. The position is read
+-- after the caller has seen the slot, so a row with a higher position is committed after the slot was created.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6965,7 +7091,8 @@ COMMENT ON FUNCTION outbox_align_owners() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Default privileges cannot do this, because a table is created by an administrator and only then given to its owner.
+-- Grants SELECT on a new table explicitly. Default privileges cannot do this, because a table is created by an
+-- administrator and only then given to its owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -6987,7 +7114,8 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- These three stand for all. outbox_copies has the payloads of every outbox, and only a dump reads that sequence.
+-- Finds the roles that can read three objects, which stand for all others: outbox, outbox_copies and outbox_separator.
+-- outbox_copies has the payloads of every outbox, and only a dump reads the sequence outbox_separator.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7005,7 +7133,8 @@ COMMENT ON FUNCTION outbox_dump_roles() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A failed attempt releases the locks of all outboxes. Those of other owners are altered by their next outbox_regenerate.
+-- Alters all outboxes in one attempt, so that a failure releases the locks of all of them. Outboxes of other owners are
+-- altered by their next outbox_regenerate.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7210,6 +7339,7 @@ AS $function$
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
     ('function', 'outbox_create_writer', 'outbox_registry, text, boolean, regtype, text, text, text'),
+    ('function', 'outbox_delete_repeats', 'regclass'),
     ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
     ('function', 'outbox_direct_writers', 'regclass'),
     ('function', 'outbox_discard', 'uuid[], regclass'),
@@ -7252,9 +7382,9 @@ AS $function$
     ('function', 'outbox_has_future_times', 'outbox_copying'),
     ('function', 'outbox_has_lost_copies', 'text'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
-    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change, stored_lsn'),
     ('function', 'outbox_held_basis', 'boolean'),
-    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, covers_earlier'),
+    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, fallback_of'),
     ('function', 'outbox_held_problem', 'regclass'),
     ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
@@ -7561,7 +7691,7 @@ COMMENT ON FUNCTION outbox_object_names() IS 'Private: the tables, views and rou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- It only warns, because a service may depend on such a grant.
+-- Warns about unexpected privileges, but does not revoke them, because a service may depend on such a grant.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7633,7 +7763,8 @@ COMMENT ON FUNCTION outbox_role(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- It goes by name alone, which is safe only for the random name of a forwarder. New migrations use privileges.sql.
+-- Finds the objects by name alone, which is safe only for the random name of a forwarder. New migrations use
+-- privileges.sql.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7705,8 +7836,8 @@ COMMENT ON FUNCTION outbox_create_partitioned(text, text, integer, text, text, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A new table that is attached, and not CREATE TABLE ... PARTITION OF: that would lock out all writers.
--- It is empty, so there is nothing to scan and no CHECK is needed to spare the scan.
+-- Creates each partition as a new table, and then attaches it. CREATE TABLE ... PARTITION OF would lock out all
+-- writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -7778,7 +7909,7 @@ COMMENT ON FUNCTION outbox_create_partitions(regclass, integer, date) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- It commits after each step, which excludes SET clauses.
+-- This procedure commits after each step, so it can have no SET clause.
 CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -7819,6 +7950,8 @@ $procedure$;
 COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
   'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
 
+-- Records the end of the WAL for each partition whose period has ended, and to which no open transaction can add a row.
+-- It first deletes the entries that no longer apply.
 CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -7848,7 +7981,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
 
--- One attempt in one transaction. Never waits for long: all writers wait behind a waiting lock.
+-- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
+-- again. It never waits for long, because all writers queue behind a lock request.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )
@@ -7953,6 +8087,7 @@ COMMENT ON FUNCTION outbox_expired_partitions(regclass, interval, name[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns all reasons against dropping a partition, or NULL.
 CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7964,7 +8099,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- All reasons against dropping a partition, or NULL.
+-- Returns all reasons why the events of a partition are not known to be delivered, or NULL.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8007,7 +8142,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_undelivered(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Why a slot has not confirmed everything before lsn, or NULL.
+-- Returns why a slot has not confirmed everything before an LSN, or NULL.
 CREATE FUNCTION outbox_slot_behind_because(slot name, lsn pg_lsn) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8027,7 +8162,8 @@ COMMENT ON FUNCTION outbox_slot_behind_because(name, pg_lsn) IS 'Part of outbox_
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- created_at is the start of the transaction: one that began before the end may still add a row.
+-- Returns why a partition can still get rows, or NULL. created_at is the start of the transaction, so one that began
+-- before the partition's end may still add a row.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8161,7 +8297,8 @@ COMMENT ON FUNCTION outbox_create_polling(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Only what is parked: the relay may just be sending an event in another state.
+-- Discards only events that are parked or wait for their topic, because the relay may just be sending an event in
+-- another state.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql
@@ -8220,7 +8357,9 @@ COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The parameters are named as the arguments of the public functions, and errors name the one that was called.
+-- Returns an outbox's table of parked events. If there is none, it fails unless the CDC relay may hold the events
+-- instead. The parameters are named like the arguments of the public functions, and errors name the function in
+-- "called".
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql
@@ -8245,8 +8384,8 @@ COMMENT ON FUNCTION outbox_need_parked_table(text, regclass) IS 'Part of outbox_
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writers queue behind a lock that waits, so it gives up; but not before the server has sent an autovacuum
--- away that is in its way (deadlock_timeout, 1 s).
+-- Waits at most 2 seconds for its lock, because writers queue behind a lock request. That is long enough for the server
+-- to cancel an autovacuum that is in the way (deadlock_timeout, 1 s).
 CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '2s'
@@ -8284,8 +8423,8 @@ $function$;
 COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
   'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
 
--- An empty payload: PostgreSQL sends equal notifications of a transaction once. Without a SET clause, which
--- would cost each insert more; so all names are qualified.
+-- Notifies the polling relay of an insert. The payload is empty, because PostgreSQL sends equal notifications of a
+-- transaction only once. A SET clause would make each insert more expensive, so all names are qualified instead.
 CREATE FUNCTION outbox_notify_relay() RETURNS trigger
 LANGUAGE plpgsql VOLATILE
 AS $function$
@@ -8299,7 +8438,8 @@ COMMENT ON FUNCTION outbox_notify_relay() IS 'Part of outbox_notify.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Only one of the outbox's owner: in a schema where others may create, they could have put one there.
+-- Accepts only a table that belongs to the outbox's owner. In a schema where others may create tables, they could have
+-- put one there.
 CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -8321,6 +8461,8 @@ COMMENT ON FUNCTION outbox_parked_table(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the creation time of a polled outbox's first unpublished row, and that of the first one that is not parked.
+-- Each is infinity if there is no such row.
 CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8373,7 +8515,8 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- It stops after a page whose rows are all still waiting, and the next call continues behind that page.
+-- Deletes the flags whose rows are published or gone, page by page. It stops after a page whose rows are all still
+-- waiting, and the next call continues behind that page.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -8489,7 +8632,7 @@ COMMENT ON FUNCTION outbox_await_headroom(jsonb, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Kafka Connect stops a task asynchronously.
+-- Waits until no process reads the slot, and fails at the recovery deadline. Kafka Connect stops a task asynchronously.
 CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8516,7 +8659,8 @@ COMMENT ON FUNCTION outbox_await_slot(text) IS 'Private: part of the files in re
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Includes transactions that have not written yet. The second round catches those that the first saw being prepared.
+-- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
+-- fails at the recovery deadline. The second round catches the transactions that were being prepared during the first.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8555,6 +8699,7 @@ COMMENT ON FUNCTION outbox_await_transactions(text) IS 'Private: part of the fil
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -8569,6 +8714,8 @@ COMMENT ON FUNCTION outbox_begin_repair(text) IS 'Private: part of the files in 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Makes the writers of a slot's outboxes keep their events in the tables, by recording each outbox's last position and
+-- regenerating its write functions. It refuses if the slot has to be repaired first.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8626,7 +8773,7 @@ COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The slot is now either decodable or gone.
+-- Records the result of a repair, after which the slot is either decodable or gone.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8694,7 +8841,8 @@ COMMENT ON FUNCTION outbox_event_of_row(regclass, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Called when the undelivered events of the slots are in the tables, in the transaction that drops the slots.
+-- Records the retirement of slots: it marks the retained rows that they have delivered, and deletes their state. Call
+-- it when their undelivered events are in the tables, in the transaction that drops the slots.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8780,6 +8928,8 @@ COMMENT ON FUNCTION outbox_note_slot_gone(name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records a possible gap because recovery has skipped the undecodable changes of a slot. It also discards the relay's
+-- confirmed LSN, and the state of outbox_mark_published for the slot's outboxes.
 CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -8795,8 +8945,9 @@ COMMENT ON FUNCTION outbox_note_undecodable(text) IS 'Private: part of the files
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The inserts into some tables, and the transactional messages, that a slot holds up to an LSN. It consumes nothing. The
--- message formats are those of the logical replication protocol, version 1. "reader" is a role that may replicate.
+-- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It
+-- consumes nothing. The message formats are those of the logical replication protocol, version 1. "reader" is a role
+-- that may replicate.
 CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
 RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
 LANGUAGE plpgsql
@@ -8946,8 +9097,8 @@ $function$;
 COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
 
--- Membership counts even without inheritance, because of SET ROLE. A superuser can bypass every check of ours, so one
--- counts only through the roles that were granted to it.
+-- Finds the roles that may insert and delete rows directly. Membership counts even without inheritance, because of SET
+-- ROLE. A superuser can bypass every check of ours, so one counts only through the roles that were granted to it.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -8972,6 +9123,8 @@ COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the time at which a wait that begins now gives up. The setting outbox.recovery_timeout gives the duration, by
+-- default 60 seconds.
 CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8983,7 +9136,8 @@ COMMENT ON FUNCTION outbox_recovery_deadline() IS 'Private: part of the files in
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The slots of an outbox, or those that the settings name, after checking that they are safe to work on.
+-- Returns the slots of an outbox, or those that the settings name, each with its publication and relay. It fails unless
+-- they are safe to work on.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9100,7 +9254,8 @@ $function$;
 COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
--- A resent row takes a new position. Unless that is above the baseline, it would be resent again.
+-- Fails if an unpublished row has a position above the outbox's sequence, and lowers a baseline that is above the
+-- sequence. A resent row takes a new position. Unless that is above the baseline, the row would be resent again.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9124,7 +9279,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
--- There is no default for keep_rows, so that nobody deletes a retained history by accident.
+-- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. There
+-- is no default for keep_rows, so that nobody deletes a retained history by accident.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql
@@ -9381,6 +9537,8 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
 
+-- Returns the position after which the next restored rows are numbered. Restored rows have negative positions, so this
+-- is the highest negative position of an unpublished row, or -2^62 if there is none.
 CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -9395,7 +9553,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- A transaction that was open at the first pass can add a copy before the bookmark, so their end causes a second pass.
+-- Returns the basis of the bookmark for restoring safety copies. A transaction that was open at the first pass can add
+-- a copy before the bookmark. The basis therefore changes when all those transactions have ended, which causes a second
+-- pass.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9515,7 +9675,8 @@ COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The parameters are named as the arguments of the public functions, and errors name the one that was called.
+-- Fails unless the batch is at least 1 and the table is an outbox. The parameters are named like the arguments of the
+-- public functions, and errors name the function in "called".
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -9585,6 +9746,7 @@ $function$;
 COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
   'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
 
+-- Fails unless the table name, the slot name, the publication name and the number of shards are valid for an outbox.
 CREATE FUNCTION outbox_check_names(table_name text, slot_name text, publication_name text, shards integer) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9630,7 +9792,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 
--- Makes an empty copy of a table, unless there is an outbox of that name.
+-- Creates an empty copy of a table, and returns it. If a table of that name exists, it checks that this is an outbox
+-- with a trusted owner, and returns that instead.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9717,7 +9880,8 @@ COMMENT ON FUNCTION outbox_entry(regclass) IS 'Private: the registry''s row of a
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Whether it is an outbox that rows can be written to: not a view, nor a partition.
+-- Returns whether a relation is an outbox that rows can be written to: a table with the outbox's columns, and not a
+-- view or a partition.
 CREATE FUNCTION outbox_is_outbox(outbox regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -9793,8 +9957,8 @@ COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Which rows a shard publishes, as PostgreSQL prints it; NULL for all of them. The sign is masked because mod
--- would keep it. admin/2_publication.sql says the same, and has to.
+-- Returns the filter as PostgreSQL prints it, or NULL if a single shard publishes all rows. The hash's sign is masked,
+-- because mod would keep it. admin/2_publication.sql must use the same expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -9808,8 +9972,8 @@ COMMENT ON FUNCTION outbox_shard_filter(integer, integer) IS 'Returns the row fi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Slots and publications of an outbox that several relays share carry the number of shards, so that the next
--- set can be made beside the one that is read.
+-- Appends the number of shards and the shard's index to a name, unless there is only one shard. With the number in
+-- their names, the next set of slots and publications can be created beside the one that is being read.
 CREATE FUNCTION outbox_shard_name(name text, shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT
 SET search_path = pg_catalog, pg_temp
@@ -9822,7 +9986,8 @@ COMMENT ON FUNCTION outbox_shard_name(text, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- An AFTER trigger with a condition: marking a row as published neither locks it again nor calls a function.
+-- Creates the trigger that replays a row whose published_at is set to NULL, unless the trigger exists. It is an AFTER
+-- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function.
 CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9881,6 +10046,7 @@ COMMENT ON FUNCTION outbox_is_replaying(regclass, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether a row that was created in this period still waits in the replay queue.
 CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10125,7 +10291,8 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- The polling relay reads only committed rows, so it gets copies. It takes the original's IDs and time from their headers.
+-- Inserts copies of the rows, because the polling relay reads only committed rows. The relay takes each original's IDs
+-- and time from the copy's headers.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10544,7 +10711,8 @@ COMMENT ON FUNCTION outbox_clear_quarantine(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A flag can outlive its row, so it looks up the rows of the first flags.
+-- Returns the number of an outbox's fallback rows, and the creation time of the oldest. A flag can outlive its row, so
+-- it looks up the rows of the first flags.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -10597,7 +10765,8 @@ COMMENT ON FUNCTION outbox_count_held(regclass, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A sample of evenly spaced pages needs no statistics, which trail a growing backlog and know nothing of a single outbox.
+-- Counts the rows in a sample of evenly spaced pages. That needs no statistics, which trail a growing backlog and know
+-- nothing of a single outbox.
 CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -10621,6 +10790,8 @@ COMMENT ON FUNCTION outbox_estimate(regclass, regclass, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the code and the message of the first problem with an outbox's adoptions, relay, slot or publication, or
+-- NULLs if there is none.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10684,7 +10855,8 @@ COMMENT ON FUNCTION outbox_find_problem(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Unpublished rows up to the baseline were written before the slot could see them.
+-- Counts the unpublished rows up to the baseline that are neither flagged nor held. They were written before the slot
+-- could see them.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql
@@ -10712,6 +10884,7 @@ COMMENT ON FUNCTION outbox_missed_rows(regclass) IS 'Private: the exact number, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the oldest of an outbox's events in outbox_held that have this state, or no row.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE
@@ -10726,6 +10899,7 @@ COMMENT ON FUNCTION outbox_oldest_held(regclass, text) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Computes the rows of the view outbox_status, one for each registered outbox.
 CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -10835,6 +11009,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_status() IS 'Private: part of outbox_status.';
 
+-- Returns the time that has passed since a timestamp, or 0 if that is in the future.
 CREATE FUNCTION outbox_age(since timestamptz) RETURNS interval
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10861,6 +11036,7 @@ COMMENT ON FUNCTION outbox_read_until(text) IS 'Private: the time of the newest 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns only the message of outbox_find_problem, which the relays log as a warning.
 CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -11045,7 +11221,8 @@ DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION outbox_home.outbox_r
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
+-- only in optional arguments, but then rejects calls as ambiguous.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -11072,7 +11249,7 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+-- Sets the owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

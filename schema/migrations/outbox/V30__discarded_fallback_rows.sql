@@ -4,12 +4,16 @@
 
 DROP FUNCTION outbox_cdc_discarded(text, pg_lsn, pg_lsn);
 
-ALTER TABLE outbox_held_discards ADD COLUMN covers_earlier boolean NOT NULL DEFAULT false;
+ALTER TABLE outbox_held ADD COLUMN stored_lsn pg_lsn;
+
+ALTER TABLE outbox_held_discards ADD COLUMN fallback_of regclass;
 
 CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
 
-COMMENT ON COLUMN outbox_held_discards.covers_earlier IS
-  'The event was a fallback row, whose LSN is unknown. Then lsn is the end of the WAL at the command, and the row covers every earlier change with this ID.';
+COMMENT ON COLUMN outbox_held.stored_lsn IS
+  'For a fallback row, the end of the WAL when it was stored here. The slot''s copy of the row lies before it.';
+COMMENT ON COLUMN outbox_held_discards.fallback_of IS
+  'The outbox, if the event was a fallback row. Then lsn is its stored_lsn, and the row covers every earlier change of that outbox with this ID.';
 
 -- scripts/migration writes the lines from here to the next such comment.
 DO $schema$
@@ -84,18 +88,46 @@ COMMENT ON FUNCTION outbox_cdc_probe(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
-CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, covers_earlier boolean)
+CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off
 SET jit = off
 AS $function$
-  SELECT (discard.lsn - '0/0')::bigint, discard.event_id, discard.covers_earlier FROM outbox_home.outbox_held_discards AS discard
+  SELECT (discard.lsn - '0/0')::bigint, discard.event_id, nspname || '.' || relname
+  FROM outbox_home.outbox_held_discards AS discard
+  LEFT JOIN pg_class AS class ON class.oid = discard.fallback_of LEFT JOIN pg_namespace AS home ON home.oid = relnamespace
   WHERE discard.event_id = ANY (event_ids) AND discard.slot_name || '' = slot
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_discards_of(text, uuid[]) IS
   'Private: the remembered discards of these events in a slot.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  passed_lsn pg_lsn;
+BEGIN
+  INSERT INTO outbox_home.outbox_held_slots AS known (slot_name, relay_session) VALUES (slot, session)
+  ON CONFLICT (slot_name) DO UPDATE SET relay_session = session, session_place = known.last_place, is_served = true;
+
+  -- Forgets the discards that nothing can repeat. The slot cannot repeat a change before its restart_lsn, but a spill
+  -- may have stored that change. A spill commits before it advances the slot, so the slot is read first.
+  SELECT restart_lsn INTO passed_lsn FROM pg_replication_slots WHERE slot_name = slot AND database = current_database();
+  DELETE FROM outbox_home.outbox_held_discards
+  WHERE slot_name = slot AND lsn < passed_lsn
+    AND NOT EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0);
+  -- A discard beyond the end of the WAL was restored from another server's dump, and could match a later event here.
+  DELETE FROM outbox_home.outbox_held_discards WHERE slot_name = slot AND lsn > outbox_home.outbox_wal_end();
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_cdc_held_begin(text, uuid) IS
+  'Private: makes a session of OutboxCdcSource the only one that may hold events of a slot, and forgets the discards that the slot has passed.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -136,16 +168,18 @@ BEGIN
       names text[], types text[], texts text[], unless_discarded boolean)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
-    UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
+    UPDATE outbox_home.outbox_held AS held
+    SET place = given.new_place, lsn = given.lsn, stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held AS later
       WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
         AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes)
+    column_names, column_types, column_texts, bytes, stored_lsn)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
-         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END
   FROM given
   WHERE old_place IS NULL
     -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
@@ -153,13 +187,67 @@ BEGIN
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
       WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
-        AND (discard.lsn = given.lsn OR discard.covers_earlier AND given.lsn < discard.lsn) IS TRUE);
+        AND CASE WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn ELSE discard.fallback_of = given.outbox AND given.lsn < discard.lsn END);
   RETURN place_before;
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_cdc_hold(text, uuid, jsonb) IS
   'Private: appends events to outbox_held, and returns the place before the first.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_need_parked_table('outbox_correct'::text, outbox);
+  texts jsonb;
+  is_parked boolean;
+BEGIN
+  IF (jsonb_typeof(corrections) = 'object' AND corrections - '{aggregate_type, aggregate_id, event_type, payload, headers}'::text[] = '{}') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = 'outbox_correct: expected an object with some of aggregate_type, aggregate_id, event_type, payload and headers.',
+      HINT = 'For example ''{"event_type": "OrderPlaced", "payload": {"total": 12}}''.';
+  END IF;
+  SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
+
+  -- The event keeps its place, and its aggregate's later events stay behind it. It replaces the original, which the slot
+  -- can repeat.
+  WITH corrected AS (
+    UPDATE outbox_home.outbox_held AS held
+    SET column_texts = ARRAY(
+      SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+    WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names)
+    RETURNING held.slot_name, held.lsn, held.stored_lsn),
+  remembered AS (
+    INSERT INTO outbox_home.outbox_held_discards
+    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
+    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
+  SELECT EXISTS (SELECT FROM corrected) INTO is_parked;
+  IF NOT is_parked AND parked IS NOT NULL THEN
+    EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
+  END IF;
+  IF is_parked IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_correct: %s is not a parked event of %s.', event_id, outbox),
+      HINT = 'outboxctl parked list shows the IDs. A message that holds no event can only be discarded.';
+  END IF;
+  EXECUTE format(
+    $sql$UPDATE %s SET
+      aggregate_type = coalesce($2 ->> 'aggregate_type', aggregate_type), aggregate_id = coalesce($2 ->> 'aggregate_id', aggregate_id),
+      event_type = coalesce($2 ->> 'event_type', event_type), payload = coalesce($2 -> 'payload', payload), headers = coalesce($2 -> 'headers', headers)
+    WHERE id = $1 AND published_at IS NULL$sql$, outbox)
+  USING event_id, corrections;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_correct(uuid, jsonb, regclass) IS
+  'Replaces columns of a parked event with the members of a JSON object. The event stays parked until outbox_release. It needs the owner role.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -184,9 +272,10 @@ BEGIN
     FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
       AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
     WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING held.slot_name, held.lsn, held.event_id)
+    RETURNING held.slot_name, held.lsn, held.stored_lsn, held.event_id)
   INSERT INTO outbox_home.outbox_held_discards
-  SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM corrected ON CONFLICT DO NOTHING;
+  SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
+  WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),
@@ -200,6 +289,35 @@ $function$;
 
 COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, text[], text[], text[], jsonb[], jsonb[]) IS
   'Private: corrects and releases a batch of outbox_pending_events. NULL keeps a column.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Deletes what would publish a discarded fallback row, or the original of a corrected one: the row's flag, and the slot's
+-- copy of the row, which a restart can have queued behind it. The caller has locked outbox_held_slots, so that no relay
+-- stores another copy meanwhile.
+CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_held_discards WHERE fallback_of = outbox) THEN
+    RETURN;
+  END IF;
+  DELETE FROM outbox_home.outbox_fallback AS flag USING outbox_home.outbox_held_discards AS remembered
+  WHERE flag.outbox_table = outbox AND remembered.fallback_of = outbox AND remembered.event_id = flag.id AND flag.lsn <= remembered.lsn;
+  -- A copy that was itself corrected stays.
+  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
+  WHERE remembered.fallback_of = outbox AND held.event_id = remembered.event_id
+    AND (held.outbox_table = outbox AND held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held_discards AS own
+      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_delete_repeats(regclass) IS
+  'Private: deletes the flags and the queued copies of the fallback rows that an operator has discarded or corrected.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -217,10 +335,11 @@ BEGIN
     DELETE FROM outbox_home.outbox_held
     WHERE event_id = ANY (event_ids)
       AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING slot_name, lsn, event_id),
+    RETURNING slot_name, lsn, stored_lsn, event_id),
   remembered AS (
     INSERT INTO outbox_home.outbox_held_discards
-    SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM deleted ON CONFLICT DO NOTHING)
+    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM deleted
+    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
   SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)
@@ -235,6 +354,8 @@ COMMENT ON FUNCTION outbox_discard_pending(regclass, uuid[], bigint[], boolean) 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
+-- so that the relay omits the event if the slot redelivers it.
 CREATE OR REPLACE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -250,28 +371,20 @@ BEGIN
   IF discard THEN
     WITH discarded AS (
       DELETE FROM outbox_home.outbox_held WHERE outbox_table = outbox AND state = ANY (stopped) AND event_id = ANY (event_ids)
-      RETURNING slot_name, lsn, event_id),
+      RETURNING slot_name, lsn, stored_lsn, event_id),
     remembered AS (
       INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM discarded ON CONFLICT DO NOTHING)
+      SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM discarded
+      WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
     SELECT ARRAY(SELECT event_id FROM discarded) INTO resolved;
   ELSE
     WITH released AS (
       UPDATE outbox_home.outbox_held SET state = 'queued', reason = NULL, attempts = 0, is_refused = (is_refused OR reason = 'dropped-after-probe') IS TRUE, holds_topic = false
       WHERE outbox_table = outbox AND (state = 'parked' AND event_ids IS NULL OR state = ANY (stopped) AND event_id = ANY (event_ids))
-      RETURNING slot_name, lsn, event_id),
-    remembered AS ( -- the stored event may have been corrected, so it replaces the slot's
-      INSERT INTO outbox_home.outbox_held_discards
-      SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM released ON CONFLICT DO NOTHING)
+      RETURNING event_id)
     SELECT ARRAY(SELECT event_id FROM released) INTO resolved;
   END IF;
-  -- Deletes the slot's copy of a fallback row, which a restart can have queued behind that row.
-  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
-  WHERE remembered.event_id = ANY (resolved) AND remembered.covers_earlier AND held.event_id = remembered.event_id
-    AND (held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
-    AND NOT EXISTS (
-      SELECT FROM outbox_home.outbox_held_discards AS own
-      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
+  PERFORM outbox_home.outbox_delete_repeats(outbox);
   -- Recovery would bring a discarded event back, or the original of a corrected one.
   DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND event_id IN (SELECT unnest(resolved));
   RETURN resolved;
@@ -280,6 +393,37 @@ $function$;
 
 COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
   'Private: part of outbox_release and outbox_discard.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Finishes a batch of corrected or discarded events by deleting their safety copies. After the last batch, it also
+-- makes the CDC relay read its held events again, and releases the changed events that the polling relay has parked.
+CREATE OR REPLACE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+DECLARE
+  parked CONSTANT regclass := outbox_home.outbox_parked_table(outbox);
+BEGIN
+  -- Recovery would bring a discarded event back, or the original of a corrected one.
+  DELETE FROM outbox_home.outbox_copies WHERE outbox_table = outbox AND (event_id IN (SELECT unnest(event_ids))) IS TRUE;
+  -- The relays wait for the following locks, so only the last batch takes them.
+  IF is_last THEN
+    UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+    PERFORM outbox_home.outbox_delete_repeats(outbox);
+  END IF;
+  IF is_last AND parked IS NOT NULL THEN
+    -- This includes the events that the relay has parked since this transaction changed them.
+    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', parked);
+    EXECUTE format(
+      'DELETE FROM %s AS parked WHERE EXISTS (SELECT FROM %s WHERE id = parked.event_id AND xmin = pg_current_xact_id()::xid OFFSET 0)', parked, outbox);
+  END IF;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
+  'Private: part of outbox_correct_pending and outbox_discard_pending. Their batches share one transaction, without savepoints.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -417,6 +561,7 @@ AS $function$
     ('function', 'outbox_create_table', 'regclass, text, text'),
     ('function', 'outbox_create_wrapper', 'regclass, text, text, text, text, text'),
     ('function', 'outbox_create_writer', 'outbox_registry, text, boolean, regtype, text, text, text'),
+    ('function', 'outbox_delete_repeats', 'regclass'),
     ('function', 'outbox_describe_adoption', 'outbox_adoptions'),
     ('function', 'outbox_direct_writers', 'regclass'),
     ('function', 'outbox_discard', 'uuid[], regclass'),
@@ -459,9 +604,9 @@ AS $function$
     ('function', 'outbox_has_future_times', 'outbox_copying'),
     ('function', 'outbox_has_lost_copies', 'text'),
     ('table', 'outbox_heartbeat', 'slot_name, beat_at, lsn, system_identifier, acknowledged'),
-    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change'),
+    ('table', 'outbox_held', 'slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts, first_at, last_at, is_refused, holds_topic, column_names, column_types, column_texts, bytes, transaction_id, relation, change, stored_lsn'),
     ('function', 'outbox_held_basis', 'boolean'),
-    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, covers_earlier'),
+    ('table', 'outbox_held_discards', 'slot_name, lsn, event_id, fallback_of'),
     ('function', 'outbox_held_problem', 'regclass'),
     ('table', 'outbox_held_slots', 'slot_name, relay_session, is_served, last_place, session_place, operator_changes'),
     ('function', 'outbox_highest_position', 'regclass'),
@@ -663,11 +808,12 @@ COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the las
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- PostgreSQL accepts two routines that differ only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
+-- only in optional arguments, but then rejects calls as ambiguous.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_cdc_discards_of}';
+  new_names CONSTANT name[] := '{outbox_cdc_discards_of, outbox_delete_repeats}';
   ambiguous text;
 BEGIN
   SET LOCAL search_path = pg_catalog, pg_temp;
@@ -690,11 +836,11 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+-- Sets the owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_cdc_discards_of}';
+  new_names CONSTANT name[] := '{outbox_cdc_discards_of, outbox_delete_repeats}';
   routines_by_role CONSTANT jsonb := '{"relay": ["outbox_cdc_discards_of"]}';
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{

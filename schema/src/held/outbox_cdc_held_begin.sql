@@ -14,6 +14,8 @@ BEGIN
   DELETE FROM outbox_home.outbox_held_discards
   WHERE slot_name = slot AND lsn < passed_lsn
     AND NOT EXISTS (SELECT FROM outbox_home.outbox_held WHERE slot_name = slot AND place < 0);
+  -- A discard beyond the end of the WAL was restored from another server's dump, and could match a later event here.
+  DELETE FROM outbox_home.outbox_held_discards WHERE slot_name = slot AND lsn > outbox_home.outbox_wal_end();
 END
 $function$;
 

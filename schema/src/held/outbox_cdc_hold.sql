@@ -35,16 +35,18 @@ BEGIN
       names text[], types text[], texts text[], unless_discarded boolean)) WITH ORDINALITY AS event,
     LATERAL (SELECT coalesce(min(outbox_table)::regclass, default_outbox) FROM outboxes WHERE outboxes.table_name = event.table_name) AS named (outbox)),
   moved AS (
-    UPDATE outbox_home.outbox_held AS held SET place = given.new_place, lsn = given.lsn FROM given
+    UPDATE outbox_home.outbox_held AS held
+    SET place = given.new_place, lsn = given.lsn, stored_lsn = CASE WHEN given.lsn IS NULL THEN outbox_home.outbox_wal_end() END FROM given
     WHERE given.old_place IS NOT NULL AND (held.slot_name, held.place) = (slot, given.old_place) AND held.lsn IS NOT NULL AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held AS later
       WHERE later.lsn IS NULL AND later.aggregate_hash = held.aggregate_hash AND later.slot_name || '' = slot
         AND later.place > held.place AND later.place <= inherited OFFSET 0))
   INSERT INTO outbox_home.outbox_held (
     slot_name, place, outbox_table, event_id, lsn, committed_at, aggregate_hash, topic, state, reason, attempts,
-    column_names, column_types, column_texts, bytes)
+    column_names, column_types, column_texts, bytes, stored_lsn)
   SELECT slot, new_place, outbox, id, lsn, least(now(), to_timestamp(micros / 1e6)), hash, topic, state, reason, (state = 'parked')::integer,
-         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value)
+         names, types, texts, (SELECT coalesce(sum(octet_length(value)), 0) FROM unnest(texts) AS value),
+         CASE WHEN lsn IS NULL THEN outbox_home.outbox_wal_end() END
   FROM given
   WHERE old_place IS NULL
     -- An operator can have discarded the event since the relay looked. Relays before 0.8.0 never look, and must be able to
@@ -52,7 +54,7 @@ BEGIN
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
       WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
-        AND (discard.lsn = given.lsn OR discard.covers_earlier AND given.lsn < discard.lsn) IS TRUE);
+        AND CASE WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn ELSE discard.fallback_of = given.outbox AND given.lsn < discard.lsn END);
   RETURN place_before;
 END
 $function$;

@@ -16,12 +16,19 @@ BEGIN
   END IF;
   SELECT jsonb_object_agg(key, CASE WHEN key IN ('payload', 'headers') THEN value::text ELSE value #>> '{}' END) INTO texts FROM jsonb_each(corrections);
 
-  -- The event keeps its place, and its aggregate's later events stay behind it.
-  UPDATE outbox_home.outbox_held AS held
-  SET column_texts = ARRAY(
-    SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
-  WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names);
-  is_parked := FOUND;
+  -- The event keeps its place, and its aggregate's later events stay behind it. It replaces the original, which the slot
+  -- can repeat.
+  WITH corrected AS (
+    UPDATE outbox_home.outbox_held AS held
+    SET column_texts = ARRAY(
+      SELECT coalesce(texts ->> name, value) FROM unnest(column_names, column_texts) WITH ORDINALITY AS stored (name, value, number) ORDER BY number)
+    WHERE held.outbox_table = outbox AND held.event_id = event_id AND held.state <> 'queued' AND 'payload' = ANY (column_names)
+    RETURNING held.slot_name, held.lsn, held.stored_lsn),
+  remembered AS (
+    INSERT INTO outbox_home.outbox_held_discards
+    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
+    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
+  SELECT EXISTS (SELECT FROM corrected) INTO is_parked;
   IF NOT is_parked AND parked IS NOT NULL THEN
     EXECUTE format('SELECT true FROM %s WHERE event_id = $1 AND state = ''parked'' FOR UPDATE', parked) INTO is_parked USING event_id;
   END IF;

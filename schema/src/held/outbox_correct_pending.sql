@@ -19,9 +19,10 @@ BEGIN
     FROM unnest(event_ids, lsns, new_types, new_ids, new_event_types, new_payloads, new_headers)
       AS given (id, lsn, aggregate_type, aggregate_id, event_type, payload, headers)
     WHERE held.event_id = given.id AND (coalesce(held.lsn - '0/0', 0) = given.lsn AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING held.slot_name, held.lsn, held.event_id)
+    RETURNING held.slot_name, held.lsn, held.stored_lsn, held.event_id)
   INSERT INTO outbox_home.outbox_held_discards
-  SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM corrected ON CONFLICT DO NOTHING;
+  SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM corrected
+  WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING;
   EXECUTE format(
     'UPDATE %s AS event SET
        aggregate_type = coalesce(given.aggregate_type, event.aggregate_type), aggregate_id = coalesce(given.aggregate_id, event.aggregate_id),

@@ -12,10 +12,11 @@ BEGIN
     DELETE FROM outbox_home.outbox_held
     WHERE event_id = ANY (event_ids)
       AND ((event_id, coalesce(lsn - '0/0', 0)::bigint) IN (SELECT * FROM unnest(event_ids, lsns)) AND outbox_table = outbox AND state <> 'spilled') IS TRUE
-    RETURNING slot_name, lsn, event_id),
+    RETURNING slot_name, lsn, stored_lsn, event_id),
   remembered AS (
     INSERT INTO outbox_home.outbox_held_discards
-    SELECT slot_name, coalesce(lsn, outbox_home.outbox_wal_end()), event_id, lsn IS NULL FROM deleted ON CONFLICT DO NOTHING)
+    SELECT slot_name, coalesce(lsn, stored_lsn), event_id, CASE WHEN lsn IS NULL THEN outbox END FROM deleted
+    WHERE coalesce(lsn, stored_lsn) IS NOT NULL ON CONFLICT DO NOTHING)
   SELECT ARRAY(SELECT event_id FROM deleted) INTO held_ids;
   EXECUTE format(
     'WITH marked AS (UPDATE %s SET published_at = clock_timestamp() WHERE id = ANY ($1) AND num_nulls(published_at) = 1 RETURNING id)

@@ -13,6 +13,7 @@ BEGIN
   -- The relays wait for the following locks, so only the last batch takes them.
   IF is_last THEN
     UPDATE outbox_home.outbox_held_slots SET operator_changes = operator_changes + 1;
+    PERFORM outbox_home.outbox_delete_repeats(outbox);
   END IF;
   IF is_last AND parked IS NOT NULL THEN
     -- This includes the events that the relay has parked since this transaction changed them.

@@ -22,6 +22,7 @@ CREATE TABLE outbox_held (
   transaction_id bigint,
   relation bytea,
   change bytea,
+  stored_lsn pg_lsn,
   PRIMARY KEY (slot_name, place)
 );
 
@@ -41,6 +42,8 @@ COMMENT ON COLUMN outbox_held.place IS
   'Rises in the order of the slot. Spilled events have their own, negative sequence.';
 COMMENT ON COLUMN outbox_held.event_id IS 'A substitute for a message that holds no event.';
 COMMENT ON COLUMN outbox_held.lsn IS 'Recognizes the event when the slot repeats it. NULL for a fallback row.';
+COMMENT ON COLUMN outbox_held.stored_lsn IS
+  'For a fallback row, the end of the WAL when it was stored here. The slot''s copy of the row lies before it.';
 COMMENT ON COLUMN outbox_held.aggregate_hash IS
   'Of the original aggregate type and ID. Events with the same hash leave in the order of place. NULL for a spilled event.';
 COMMENT ON COLUMN outbox_held.state IS
@@ -74,14 +77,14 @@ CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,
   event_id uuid NOT NULL,
-  covers_earlier boolean NOT NULL DEFAULT false,
+  fallback_of regclass,
   PRIMARY KEY (slot_name, lsn, event_id)
 );
 
 CREATE INDEX outbox_held_discards_event ON outbox_held_discards (event_id);
 
-COMMENT ON COLUMN outbox_held_discards.covers_earlier IS
-  'The event was a fallback row, whose LSN is unknown. Then lsn is the end of the WAL at the command, and the row covers every earlier change with this ID.';
+COMMENT ON COLUMN outbox_held_discards.fallback_of IS
+  'The outbox, if the event was a fallback row. Then lsn is its stored_lsn, and the row covers every earlier change of that outbox with this ID.';
 
 COMMENT ON TABLE outbox_held_discards IS
   'Private: the events that an operator has discarded or replaced with a held event, and that a slot or its spilled rows can still repeat. A replay of the same ID has another LSN.';

@@ -24,7 +24,7 @@ record MemoryCommands(MemoryServer server) {
   }
 
   void correctAndRetry(String id) {
-    resolve(
+    replace(
         id,
         row -> {
           List<String> texts = new ArrayList<>(row.columns().texts());
@@ -36,17 +36,29 @@ record MemoryCommands(MemoryServer server) {
   }
 
   void discard(String id) {
-    resolve(id, row -> null);
+    replace(id, row -> null);
     server.update(tables -> tables.outbox.remove(id));
   }
 
-  private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
+  /** Resolves an event whose original must not be published any more. */
+  private void replace(String id, UnaryOperator<Tables.HeldRow> change) {
     List<HeldStore.Discard> discards =
         stoppedEvents().stream().filter(row -> row.id().equals(id)).map(this::discardOf).toList();
     server.update(
         tables -> {
-          tables.operatorChanges++;
           tables.discards.addAll(discards);
+          if (tables.isFallbackRow(id)
+              && discards.stream().anyMatch(discard -> discard.fallbackOf() != null)) {
+            MemoryFallbackStore.delete(tables.outbox.get(id).flag(), tables);
+          }
+        });
+    resolve(id, change);
+  }
+
+  private void resolve(String id, UnaryOperator<Tables.HeldRow> change) {
+    server.update(
+        tables -> {
+          tables.operatorChanges++;
           tables.held.replaceAll(
               (sequence, row) ->
                   row.id().equals(id) && row.state() != HeldState.QUEUED ? change.apply(row) : row);
@@ -57,8 +69,9 @@ record MemoryCommands(MemoryServer server) {
   }
 
   private HeldStore.Discard discardOf(Tables.HeldRow row) {
-    long lsn = row.isFallbackRow() ? server.endOfWal() : row.lsn();
-    return new HeldStore.Discard(lsn, UUID.fromString(row.id()), row.isFallbackRow());
+    return row.isFallbackRow()
+        ? server.tables().heldFallbackRows.get(row.id())
+        : new HeldStore.Discard(row.lsn(), UUID.fromString(row.id()), null);
   }
 
   private static boolean isCopyOfResolvedFallbackRow(Tables.HeldRow row, String id, Tables tables) {
@@ -67,7 +80,7 @@ record MemoryCommands(MemoryServer server) {
     return row.id().equals(id)
         && !row.isFallbackRow()
         && row.state() == HeldState.QUEUED
-        && own.stream().anyMatch(discard -> discard.covers(row.lsn()))
+        && own.stream().anyMatch(discard -> discard.covers(row.lsn(), discard.fallbackOf()))
         && own.stream().noneMatch(discard -> discard.lsn() == row.lsn());
   }
 

@@ -71,7 +71,7 @@ final class MemoryFallbackStore implements FallbackStore {
     }
   }
 
-  private static void delete(Flag flag, Tables tables) {
+  static void delete(Flag flag, Tables tables) {
     Tables.OutboxRow row = tables.outbox.get(flag.id());
     if (row == null || !flag.equals(row.flag())) {
       return;

@@ -80,7 +80,8 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
     if (!session.equals(before.heldSession)) {
       throw new SQLException("Another session has taken over the slot", "55006");
     }
-    store.server.update(after -> rows.forEach(row -> append(row, before, after)));
+    long endOfWal = store.server.endOfWal();
+    store.server.update(after -> rows.forEach(row -> append(row, before, after, endOfWal)));
     return before.lastHeld + 1;
   }
 
@@ -90,7 +91,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
   }
 
   /** One statement handles all rows, so each sees the table as it was before. */
-  private static void append(NewRow row, Tables before, Tables after) {
+  private static void append(NewRow row, Tables before, Tables after, long endOfWal) {
     long sequence = ++after.lastHeld;
     Optional<Long> known =
         before.held.keySet().stream()
@@ -100,7 +101,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         && row.lsn() != 0
         && before.discards.stream()
             .anyMatch(
-                discard -> discard.id().toString().equals(row.id()) && discard.covers(row.lsn()))) {
+                discard -> discard.id().toString().equals(row.id()) && discard.covers(row.lsn(), row.table()))) {
       return;
     } else if (known.isEmpty()) {
       after.held.put(
@@ -116,6 +117,10 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
               row.columns()));
     } else if (mayMove(known.get(), before) && after.held.containsKey(known.get())) {
       after.held.put(sequence, after.held.remove(known.get()).withLsn(row.lsn()));
+    }
+    if (row.lsn() == 0 && after.held.containsKey(sequence)) {
+      after.heldFallbackRows.put(
+          row.id(), new Discard(endOfWal, UUID.fromString(row.id()), row.table()));
     }
   }
 

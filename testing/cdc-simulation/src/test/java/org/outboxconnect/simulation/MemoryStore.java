@@ -153,6 +153,7 @@ final class MemoryStore implements CdcStore, Catalog, Probes {
               if (server.slot() != null && tables.spilled.isEmpty()) {
                 tables.discards.removeIf(discard -> discard.lsn() < server.savedRestartLsn());
               }
+              tables.discards.removeIf(discard -> discard.lsn() > server.endOfWal());
             });
     return new MemoryHeldStore(this, session);
   }

@@ -62,6 +62,11 @@ class MemoryStoreTest extends StoreContractTest {
   }
 
   @Override
+  void correctAndRetry(String id) {
+    commands.correctAndRetry(id);
+  }
+
+  @Override
   void discard(String id) {
     commands.discard(id);
   }

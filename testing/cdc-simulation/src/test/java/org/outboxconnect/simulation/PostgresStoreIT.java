@@ -113,6 +113,12 @@ class PostgresStoreIT extends StoreContractTest {
   }
 
   @Override
+  void correctAndRetry(String id) throws SQLException {
+    holds("SELECT true, outbox_correct('%s', '{\"payload\": {}}')".formatted(id));
+    retry(id);
+  }
+
+  @Override
   void discard(String id) throws SQLException {
     holds("SELECT true, outbox_discard('{%s}')".formatted(id));
   }

@@ -64,6 +64,8 @@ abstract class StoreContractTest {
 
   abstract void retry(String id) throws SQLException;
 
+  abstract void correctAndRetry(String id) throws SQLException;
+
   abstract void discard(String id) throws SQLException;
 
   abstract boolean hasGap() throws SQLException;
@@ -189,7 +191,7 @@ abstract class StoreContractTest {
   @Test
   void should_remember_a_discard_by_its_lsn_until_the_slot_has_passed_it() throws Exception {
     beginSession();
-    long ahead = store.slot().endOfWal() + 1_000_000_000;
+    long ahead = store.slot().endOfWal();
     HeldStore held = held();
     held.append(List.of(queued(1, 1, A), queued(2, ahead, B)));
     held.parkRefused(1, "order", "DataException");
@@ -212,40 +214,77 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void should_replace_the_repeat_of_a_retried_event_with_the_stored_one() throws Exception {
+  void should_forget_a_discard_that_was_restored_from_a_server_with_a_longer_wal()
+      throws Exception {
     beginSession();
     HeldStore held = held();
-    held.append(List.of(queued(1, 100, A)));
+    held.append(List.of(queued(1, store.slot().endOfWal() + 1_000_000_000, A)));
     held.parkRefused(1, "order", "DataException");
-    retry(event(1, Mode.TRANSIENT).id());
-
-    held.append(List.of(queued(1, 100, A)));
-    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(2L);
-
-    held.delete(List.of(2L));
-    held.append(List.of(queued(1, 100, A)));
-    assertThat(held.page(0)).isEmpty();
+    discard(event(1, Mode.TRANSIENT).id());
     assertThat(held.discards(ids(1))).hasSize(1);
+
+    beginSession();
+    assertThat(held().discards(ids(1))).isEmpty();
   }
 
   @Test
-  void should_omit_the_slots_copy_of_a_discarded_fallback_row() throws Exception {
+  void should_replace_the_repeat_of_a_corrected_event_but_not_of_a_retried_one() throws Exception {
     beginSession();
-    long ahead = store.slot().endOfWal() + 1_000_000_000;
+    HeldStore held = held();
+    held.append(List.of(queued(1, 100, A), queued(2, 200, B)));
+    held.parkRefused(1, "order", "DataException");
+    held.parkRefused(2, "order", "DataException");
+    correctAndRetry(event(1, Mode.TRANSIENT).id());
+    retry(event(2, Mode.TRANSIENT).id());
+
+    held.append(List.of(queued(1, 100, A)));
+    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(2L, 3L);
+
+    held.delete(List.of(2L, 3L));
+    held.append(List.of(queued(1, 100, A), queued(2, 200, B)));
+    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(5L);
+  }
+
+  @Test
+  void should_omit_the_slots_copy_of_a_discarded_fallback_row_but_not_an_earlier_replay()
+      throws Exception {
+    beginSession();
     HeldStore held = held();
     held.append(List.of(queued(1, 0, A)));
     held.parkRefused(1, "order", "DataException");
-    held.append(List.of(queued(1, 1, A)));
+    long replay = store.slot().endOfWal() + 8;
+    held.append(List.of(queued(1, 1, A), queued(1, replay, A)));
+    write(List.of(event(2, Mode.TRANSIENT), event(3, Mode.TRANSIENT)));
 
     discard(event(1, Mode.TRANSIENT).id());
-    assertThat(held.page(0)).as("the copy that was queued behind it").isEmpty();
-    assertThat(held.discards(ids(1))).singleElement().matches(found -> found.covers(1));
+    held.append(List.of(queued(1, 1, A)));
 
-    held.append(List.of(queued(1, 1, A), queued(1, ahead, A)));
     assertThat(held.page(0))
         .as("only the replay")
         .extracting(HeldStore.Row::sequence)
-        .containsExactly(4L);
+        .containsExactly(3L);
+    HeldStore.Discard discard = held.discards(ids(1)).get(0);
+    assertThat(discard.covers(1, queued(1, 1, A).table())).isTrue();
+    assertThat(discard.covers(1, "public.other_outbox")).isFalse();
+  }
+
+  @Test
+  void should_delete_the_flag_of_a_fallback_row_that_was_parked_and_then_discarded()
+      throws Exception {
+    beginSession();
+    dropSlot();
+    write(List.of(event(1, Mode.TRANSIENT), event(2, Mode.TRANSIENT)));
+    recover();
+    beginSession();
+    HeldStore held = held();
+    held.append(List.of(queued(1, 0, A)));
+    held.parkRefused(1, "order", "DataException");
+
+    discard(event(1, Mode.TRANSIENT).id());
+
+    assertThat(store.fallbackRows().flags(0).flags())
+        .map(flag -> Event.numberOf(flag.id()))
+        .containsExactly(2);
   }
 
   private static List<UUID> ids(int... numbers) {

@@ -96,6 +96,10 @@ final class Tables {
   final Map<String, OutboxRow> outbox = new LinkedHashMap<>();
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
   final Set<HeldStore.Discard> discards = new HashSet<>();
+
+  /** How each held fallback row would be remembered, by ID: with the WAL's end when it was stored. */
+  final Map<String, HeldStore.Discard> heldFallbackRows = new LinkedHashMap<>();
+
   final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();
 
   /** The safety copies, by LSN. */
@@ -148,6 +152,7 @@ final class Tables {
     copy.outbox.putAll(outbox);
     copy.held.putAll(held);
     copy.discards.addAll(discards);
+    copy.heldFallbackRows.putAll(heldFallbackRows);
     copy.spilled.putAll(spilled);
     copy.copies.putAll(copies);
     copy.readFromLsn = readFromLsn;

@@ -111,7 +111,12 @@ final class Sorter {
     return !discards.isEmpty()
         && !event.isFallbackRow()
         && discards.getOrDefault(UUID.fromString(event.id()), List.of()).stream()
-            .anyMatch(discard -> discard.covers(event.position().lsn()));
+            .anyMatch(discard -> discard.covers(event.position().lsn(), tableOf(event)));
+  }
+
+  /** The table of an event that is a row, or null for a logical decoding message. */
+  private static @Nullable String tableOf(Triage.Event event) {
+    return event.row() == null ? null : ChangeInspector.tableOf((Struct) event.change().value());
   }
 
   private Decision decide(
@@ -142,20 +147,18 @@ final class Sorter {
     // A fallback row has only the position of the record before it.
     Position position = event.isFallbackRow() ? Position.NONE : event.position();
     long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
-    String table = null;
     String topic = "";
     HeldStore.Columns stored;
     if (event.row() == null) {
       stored = HeldColumns.of(LogicalMessage.forOutbox(event.change()).orElseThrow());
     } else {
       Struct change = (Struct) event.change().value();
-      table = ChangeInspector.tableOf(change);
       topic = triage.topicOf(event);
       stored = columns.of(change.getStruct("after"));
     }
     return new HeldStore.NewRow(
         event.id(),
-        table,
+        tableOf(event),
         position.lsn(),
         commitMicros,
         event.aggregateHash(),

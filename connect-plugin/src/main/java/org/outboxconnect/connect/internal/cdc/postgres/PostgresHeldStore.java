@@ -73,7 +73,7 @@ record PostgresHeldStore(
     }
     return database.query(
         "SELECT * FROM " + installation + ".outbox_cdc_discards_of(?::text, ?::text[]::uuid[])",
-        row -> new Discard(row.getLong(1), row.getObject(2, UUID.class), row.getBoolean(3)),
+        row -> new Discard(row.getLong(1), row.getObject(2, UUID.class), row.getString(3)),
         slot,
         ids.stream().map(UUID::toString).toArray(String[]::new));
   }

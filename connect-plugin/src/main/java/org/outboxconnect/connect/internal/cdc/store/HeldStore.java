@@ -105,13 +105,16 @@ public interface HeldStore {
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
   /**
-   * An event as the slot would repeat it, which an operator has discarded, retried or corrected.
+   * An event as the slot would repeat it, which an operator has discarded or corrected.
+   *
+   * @param fallbackOf the event's table if it was a fallback row, and otherwise null. The LSN of
+   *     such a row is unknown, so {@code lsn} is only an upper bound
    */
-  record Discard(long lsn, UUID id, boolean coversEarlier) {
+  record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
 
-    /** Whether it concerns the change with this ID at an LSN. */
-    public boolean covers(long changeLsn) {
-      return changeLsn == lsn || (coversEarlier && changeLsn < lsn);
+    /** Whether it concerns the change with this ID at an LSN. A message has no table. */
+    public boolean covers(long changeLsn, @Nullable String table) {
+      return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
     }
   }
 

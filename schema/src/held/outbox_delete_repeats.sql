@@ -1,0 +1,26 @@
+-- Deletes what would publish a discarded fallback row, or the original of a corrected one: the row's flag, and the slot's
+-- copy of the row, which a restart can have queued behind it. The caller has locked outbox_held_slots, so that no relay
+-- stores another copy meanwhile.
+CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, pg_temp
+SET jit = off
+AS $function$
+BEGIN
+  IF NOT EXISTS (SELECT FROM outbox_home.outbox_held_discards WHERE fallback_of = outbox) THEN
+    RETURN;
+  END IF;
+  DELETE FROM outbox_home.outbox_fallback AS flag USING outbox_home.outbox_held_discards AS remembered
+  WHERE flag.outbox_table = outbox AND remembered.fallback_of = outbox AND remembered.event_id = flag.id AND flag.lsn <= remembered.lsn;
+  -- A copy that was itself corrected stays.
+  DELETE FROM outbox_home.outbox_held AS held USING outbox_home.outbox_held_discards AS remembered
+  WHERE remembered.fallback_of = outbox AND held.event_id = remembered.event_id
+    AND (held.outbox_table = outbox AND held.slot_name = remembered.slot_name AND held.lsn < remembered.lsn AND held.state = 'queued') IS TRUE
+    AND NOT EXISTS (
+      SELECT FROM outbox_home.outbox_held_discards AS own
+      WHERE own.event_id = held.event_id AND (own.slot_name = held.slot_name AND own.lsn = held.lsn) IS TRUE);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_delete_repeats(regclass) IS
+  'Private: deletes the flags and the queued copies of the fallback rows that an operator has discarded or corrected.';
