@@ -101,7 +101,9 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         && row.lsn() != 0
         && before.discards.stream()
             .anyMatch(
-                discard -> discard.id().toString().equals(row.id()) && discard.covers(row.lsn(), row.table()))) {
+                discard ->
+                    discard.id().toString().equals(row.id())
+                        && discard.covers(row.lsn(), row.table()))) {
       return;
     } else if (known.isEmpty()) {
       after.held.put(

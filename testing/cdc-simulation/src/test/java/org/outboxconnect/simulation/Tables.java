@@ -97,7 +97,9 @@ final class Tables {
   final NavigableMap<Long, HeldRow> held = new TreeMap<>();
   final Set<HeldStore.Discard> discards = new HashSet<>();
 
-  /** How each held fallback row would be remembered, by ID: with the WAL's end when it was stored. */
+  /**
+   * How each held fallback row would be remembered, by ID: with the WAL's end when it was stored.
+   */
   final Map<String, HeldStore.Discard> heldFallbackRows = new LinkedHashMap<>();
 
   final NavigableMap<Long, SpilledRow> spilled = new TreeMap<>();

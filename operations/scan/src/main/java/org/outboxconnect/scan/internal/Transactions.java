@@ -90,8 +90,8 @@ final class Transactions {
   }
 
   /**
-   * Whether a Spring bean calls its own method, in which case Spring ignores {@code
-   * @Transactional}.
+   * Whether a Spring bean calls its own method, in which case Spring ignores
+   * {@code @Transactional}.
    */
   private boolean bypassesProxy(Place caller) {
     return caller.call().receiver().isEmpty()

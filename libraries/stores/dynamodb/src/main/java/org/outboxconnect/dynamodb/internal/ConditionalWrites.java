@@ -47,10 +47,9 @@ final class ConditionalWrites {
         }
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
-            || System.nanoTime() - lastSuccessNanos
-                > MAX_STANDSTILL_NANOS) {
-                  // If other writes succeed meanwhile, the timeout only means that the SDK's own
-                  // retries took that long, and the write is retried.
+            || System.nanoTime() - lastSuccessNanos > MAX_STANDSTILL_NANOS) {
+          // If other writes succeed meanwhile, the timeout only means that the SDK's own
+          // retries took that long, and the write is retried.
           throw e;
         }
       }
