@@ -39,7 +39,8 @@ final class ConsumerOptions {
   IdFunction idFunction = message -> null;
   @Nullable Function<InboxTracing, Settings.Handler> handler;
   InboxTracing tracing = InboxTracing.global();
-  TransactionPer transactionPer = TransactionPer.BATCH;
+  boolean handlesBatches;
+  @Nullable TransactionPer transactionPer;
   int attempts = DEFAULT_ATTEMPTS;
   Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
   @Nullable String deadLetterTopic;
@@ -59,6 +60,7 @@ final class ConsumerOptions {
   Settings settings() {
     KafkaSettings clients = given(kafka, "kafka");
     String inbox = name == null ? clients.groupId() : name;
+    TransactionPer scope = scope();
     return new Settings(
         inbox,
         schema == null ? Inbox.forConsumer(inbox) : Inbox.forConsumer(inbox).inSchema(schema),
@@ -79,12 +81,20 @@ final class ConsumerOptions {
             redriveInterval,
             logsMessages,
             new SafeListener<>(onDeadLetter)),
-        context == null ? transactionPer : TransactionPer.RECORD,
+        scope,
+        scope == TransactionPer.BATCH && transactionPer == null && !handlesBatches,
         attempts,
         backoff,
         deadLetterTopic == null ? inbox + ".dead-letters" : deadLetterTopic,
         keyPolicy,
         new SafeListener<>(listener));
+  }
+
+  private TransactionPer scope() {
+    if (context != null) {
+      return TransactionPer.RECORD;
+    }
+    return transactionPer == null ? TransactionPer.BATCH : transactionPer;
   }
 
   private static <T> T given(@Nullable T value, String setting) {

@@ -169,12 +169,14 @@ public final class InboxConsumer implements AutoCloseable {
     public Builder handler(MessageHandler handler) {
       requireNonNull(handler, "handler");
       options.handler = chosen -> chosen.adapt(handler);
+      options.handlesBatches = false;
       return this;
     }
 
     /** Sets the handler for whole batches. This or {@link #handler} is required. */
     public Builder batchHandler(BatchHandler handler) {
       requireNonNull(handler, "handler");
+      options.handlesBatches = true;
       options.handler =
           untraced ->
               (connection, records) ->
@@ -270,7 +272,10 @@ public final class InboxConsumer implements AutoCloseable {
       return time;
     }
 
-    /** Sets the scope of a transaction. The default is {@link TransactionPer#BATCH}. */
+    /**
+     * Sets the scope of a transaction. By default, a {@link #batchHandler} gets a whole poll, and a
+     * {@link #handler} gets as many records as it handles in about 100 ms.
+     */
     public Builder transactionPer(TransactionPer transactionPer) {
       options.transactionPer = requireNonNull(transactionPer, "transactionPer");
       return this;

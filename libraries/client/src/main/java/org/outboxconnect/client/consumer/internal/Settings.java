@@ -15,7 +15,11 @@ import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.contract.internal.Backoff;
 
-/** The validated settings of a consumer. */
+/**
+ * The validated settings of a consumer.
+ *
+ * @param sizesTransactions whether a batch is divided into transactions of about 100 ms
+ */
 public record Settings(
     String name,
     Inbox inbox,
@@ -30,6 +34,7 @@ public record Settings(
     @Nullable MessageContext context,
     FailureSettings failures,
     TransactionPer transactionPer,
+    boolean sizesTransactions,
     int attempts,
     Backoff backoff,
     String deadLetterTopic,

@@ -20,6 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.Received;
 
 /**
  * The records of one poll and their progress. The worker writes the progress and the polling thread
@@ -125,6 +126,10 @@ public final class Batch {
   /** Marks all records before these offsets as settled. */
   void finished(Map<TopicPartition, Long> ends) {
     finishedTo.putAll(ends);
+  }
+
+  boolean isSettled(Received record) {
+    return record.raw().offset() < finishedTo.getOrDefault(record.partition(), 0L);
   }
 
   void end(@Nullable Throwable reason) {

@@ -23,6 +23,7 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
+import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.Applied;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
@@ -41,22 +42,19 @@ final class BatchProcessor {
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final Pauses pauses;
+  private final RecordTransactions transactions;
   private final RecordProcessor processor;
+  private final TransactionSize size = new TransactionSize();
   private final RequestedRetries retries;
 
-  BatchProcessor(
-      Settings settings,
-      ConsumerDatabase database,
-      DeadLetterTopic topic,
-      Outages outages,
-      Pauses pauses,
-      Stop stop) {
-    this.pauses = pauses;
-    this.settings = settings;
+  BatchProcessor(Shared shared, ConsumerDatabase database, DeadLetterTopic topic, Stop stop) {
+    this.settings = shared.settings();
+    this.pauses = shared.pauses();
     this.database = database;
     this.topic = topic;
     this.stop = stop;
-    this.processor = new RecordProcessor(settings, database, topic, outages, pauses, stop);
+    this.transactions = new RecordTransactions(shared, database, stop);
+    this.processor = new RecordProcessor(shared, database, transactions, topic, stop);
     this.retries = new RequestedRetries(settings, database, stop);
   }
 
@@ -112,10 +110,43 @@ final class BatchProcessor {
       processIndividually(begun, records, Counting.BEFORE_ATTEMPT);
     } else if (settings.transactionPer() == TransactionPer.RECORD) {
       processIndividually(begun, records, Counting.ON_FAILURE);
-    } else if (settings.payloads().fitTogether(records)) {
+    } else if (settings.sizesTransactions()) {
+      processInParts(begun, records);
+    } else {
+      processGroup(begun, records);
+    }
+  }
+
+  /**
+   * Applies the records in transactions of about 100 ms. After a conflict, it applies the rest
+   * individually, because transactions with one record hold the fewest locks.
+   */
+  private void processInParts(Begun begun, List<Received> records) {
+    for (List<Received> rest = records; !rest.isEmpty(); rest = remaining(begun, rest)) {
+      try {
+        processGroup(begun, rest.subList(0, Math.min(size.records(), rest.size())));
+      } catch (Regroup.TooLarge tooLarge) {
+        // The next part is smaller.
+      } catch (Regroup.Conflicted conflicted) {
+        processSeparated(begun, remaining(begun, rest));
+        return;
+      }
+    }
+  }
+
+  /** The records that are not settled, and whose partition does not wait for a retry. */
+  private List<Received> remaining(Begun begun, List<Received> records) {
+    return records.stream()
+        .filter(record -> !begun.batch.isSettled(record) && !pauses.has(record.partition()))
+        .toList();
+  }
+
+  /** Applies the records together, unless their stored payloads are too large for the memory. */
+  private void processGroup(Begun begun, List<Received> records) {
+    if (settings.payloads().fitTogether(records)) {
       processTogether(begun, records);
     } else {
-      processLarge(begun, records);
+      processSeparated(begun, records);
     }
   }
 
@@ -146,8 +177,8 @@ final class BatchProcessor {
     return ends;
   }
 
-  /** Processes the records individually, so that only one stored payload is in memory at a time. */
-  private void processLarge(Begun begun, List<Received> records) {
+  /** Processes records individually that would otherwise have shared a transaction. */
+  private void processSeparated(Begun begun, List<Received> records) {
     try {
       processIndividually(begun, records, Counting.ON_FAILURE);
     } catch (Stopped | InboxConsumerException notACrash) {
@@ -229,8 +260,11 @@ final class BatchProcessor {
     List<Received.WithMessage> selected = processor.select(records, begun.parked);
     Map<TopicPartition, Long> ends = ends(records);
     try {
-      applyWhenReleased(begun.batch, selected, finish(begun.batch, ends));
+      Applied applied = applyWhenReleased(begun.batch, selected, finish(begun.batch, ends));
+      size.committed(selected.size(), applied.calls(), applied.handlerTime());
       begun.batch.finished(ends);
+    } catch (Regroup regroup) {
+      throw regroup; // the records stay in flight
     } catch (Stopped | InboxConsumerException notACrash) {
       cancel(begun.batch.ranges().keySet());
       throw notACrash;
@@ -251,11 +285,14 @@ final class BatchProcessor {
    * Inserts the message IDs while the previous offsets are being committed; only the handler has to
    * wait for that. If the commit is slow, rolls back and waits outside the transaction.
    */
-  private void applyWhenReleased(
+  private Applied applyWhenReleased(
       Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
       throws HandlerFailure {
-    Runnable beforeHandler =
-        () -> {
+    RecordTransactions.Guard beforeHandler =
+        (connection, newRecords) -> {
+          if (settings.sizesTransactions() && !size.allows(records.size(), newRecords)) {
+            throw new Regroup.TooLarge();
+          }
           if (!batch.awaitRelease(MAX_IDLE_IN_TRANSACTION)) {
             throw new NotReleased();
           }
@@ -263,10 +300,10 @@ final class BatchProcessor {
         };
     try {
       stop.check();
-      processor.apply(records, beforeHandler, finish);
+      return transactions.apply(records, beforeHandler, finish);
     } catch (NotReleased e) {
       batch.awaitRelease();
-      applyWhenReleased(batch, records, finish);
+      return applyWhenReleased(batch, records, finish);
     }
   }
 

@@ -35,6 +35,7 @@ final class ConsumerDatabase {
   private final Stop stop;
   private final HandlerClock clock;
   private final ConsumerTables tables;
+  private final Conflicts conflicts;
   private volatile @Nullable Connection inUse;
   private @Nullable Exception workFailure;
   private boolean committing;
@@ -45,11 +46,21 @@ final class ConsumerDatabase {
    */
   private Scope untraced = Scope.NONE;
 
-  ConsumerDatabase(Settings settings, Stop stop) {
-    this.settings = settings;
+  ConsumerDatabase(Shared shared, Stop stop) {
+    this.settings = shared.settings();
     this.stop = stop;
     this.clock = new HandlerClock(settings);
-    this.tables = new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy());
+    this.tables = shared.tables();
+    this.conflicts = shared.conflicts();
+  }
+
+  /** What a transaction does. */
+  enum Purpose {
+    BOOKKEEPING,
+    /** It calls the handler, and is retried as it is after a conflict. */
+    HANDLER,
+    /** It calls the handler for several records, which are separated after a conflict. */
+    DIVISIBLE_HANDLER
   }
 
   /**
@@ -77,10 +88,11 @@ final class ConsumerDatabase {
    *
    * @throws HandlerFailure if the handler or the commit failed, and the failure is not transient
    * @throws InboxConsumerException if anything else failed in that way
+   * @throws Regroup.Conflicted if divisible work has met a conflict
    * @throws Stopped if it failed after a request to stop, which may have cancelled it
    */
-  <T> T withHandler(TransactionRunner.Work<T> work) throws HandlerFailure {
-    return retrying(work, true);
+  <T> T withHandler(TransactionRunner.Work<T> work, Purpose purpose) throws HandlerFailure {
+    return retrying(work, purpose);
   }
 
   /** Wraps a handler so that the application's tracing resumes while it runs. */
@@ -109,7 +121,7 @@ final class ConsumerDatabase {
   @SuppressWarnings("try") // the scope is only closed
   <T> T query(Query<T> work) {
     try (Scope includingCommit = JavaAgent.untraced()) {
-      return retrying(connection -> work.on(tables.on(connection)), false);
+      return retrying(connection -> work.on(tables.on(connection)), Purpose.BOOKKEEPING);
     } catch (HandlerFailure impossible) {
       throw new IllegalStateException(impossible);
     }
@@ -123,8 +135,8 @@ final class ConsumerDatabase {
         });
   }
 
-  private <T> T retrying(TransactionRunner.Work<T> work, boolean callsHandler)
-      throws HandlerFailure {
+  private <T> T retrying(TransactionRunner.Work<T> work, Purpose purpose) throws HandlerFailure {
+    boolean callsHandler = purpose != Purpose.BOOKKEEPING;
     RetryPolicy.FailureCounts counts = RetryPolicy.FailureCounts.NONE;
     while (true) {
       try {
@@ -147,6 +159,9 @@ final class ConsumerDatabase {
         } else if (RetryPolicy.isTransient(failure, counts)
             && !(callsHandler && isRemovedTenant(failure))) {
           backOff(reason, counts.total());
+          if (purpose == Purpose.DIVISIBLE_HANDLER && SqlStates.isConflict(failure)) {
+            throw new Regroup.Conflicted();
+          }
         } else if (failure instanceof HandlerFailure handler) {
           throw handler;
         } else {
@@ -232,11 +247,15 @@ final class ConsumerDatabase {
 
   private void backOff(Throwable failure, int failures) {
     boolean conflict = SqlStates.isConflict(failure);
-    LOG.log(
-        conflict ? Level.DEBUG : Level.WARNING,
-        "Retrying a transaction of the inbox consumer (failure {0}): {1}",
-        failures,
-        Failures.describe(failure));
+    if (conflict) {
+      conflicts.note(failure);
+    } else {
+      LOG.log(
+          Level.WARNING,
+          "Retrying a transaction of the inbox consumer (failure {0}): {1}",
+          failures,
+          Failures.describe(failure));
+    }
     settings.report(listener -> listener.databaseTrouble(failures, failure));
     stop.pause(
         conflict

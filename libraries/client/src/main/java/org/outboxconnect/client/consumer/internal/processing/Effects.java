@@ -18,25 +18,32 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 /** Records messages in the inbox and calls the handler for the new ones. */
 record Effects(Settings settings, Settings.Handler handler) {
 
+  /** Runs between the insert and the handler, unless all records are duplicates. */
+  @FunctionalInterface
+  interface BeforeHandler {
+    BeforeHandler NOTHING = newRecords -> {};
+
+    /** Throws {@link Stopped} to roll back before the handler is called for these many records. */
+    void run(int newRecords) throws SQLException;
+  }
+
   /**
    * Records and applies the messages in the open transaction, and returns the number of new
    * messages.
-   *
-   * @param beforeHandler runs between the insert and the handler; it may throw {@link Stopped}
    */
-  int apply(Connection connection, List<Received.WithMessage> records, Runnable beforeHandler)
+  int apply(Connection connection, List<Received.WithMessage> records, BeforeHandler beforeHandler)
       throws SQLException, HandlerFailure {
     if (records.isEmpty()) {
       return 0;
     }
     List<UUID> ids = idsOf(records);
     List<Received.WithMessage> handled = new ArrayList<>();
-    InboxBatchHandler<HandlerFailure> handling =
+    InboxBatchHandler<Exception> handling =
         (guarded, newIds) -> {
           List<Received.WithMessage> fresh =
               newIds.size() == ids.size() ? records : withIds(records, newIds);
           if (!fresh.isEmpty()) {
-            beforeHandler.run();
+            beforeHandler.run(fresh.size());
             handled.addAll(fresh);
             handle(guarded, withPayloads(guarded, fresh));
           }
@@ -49,6 +56,10 @@ record Effects(Settings settings, Settings.Handler handler) {
         throw new HandlerFailure(e, connection);
       }
       throw e;
+    } catch (HandlerFailure | RuntimeException e) {
+      throw e;
+    } catch (Exception impossible) {
+      throw new IllegalStateException(impossible);
     }
   }
 

@@ -19,6 +19,7 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.processing.ConsumerDatabase.Purpose;
 import org.outboxconnect.client.consumer.internal.processing.HandlerFailure.Phase;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
@@ -60,7 +61,10 @@ final class HandlerTransactions {
   }
 
   /** Records and applies messages inside a {@link Body}; see {@link Effects#apply}. */
-  int apply(Connection connection, List<Received.WithMessage> records, Runnable beforeHandler)
+  int apply(
+      Connection connection,
+      List<Received.WithMessage> records,
+      Effects.BeforeHandler beforeHandler)
       throws SQLException, HandlerFailure {
     return effects.apply(connection, records, beforeHandler);
   }
@@ -113,7 +117,8 @@ final class HandlerTransactions {
             handled.clear();
             result.set(work.on(connection));
             return requireNonNull(result.get());
-          });
+          },
+          isBatch && settings.sizesTransactions() ? Purpose.DIVISIBLE_HANDLER : Purpose.HANDLER);
     } catch (HandlerFailure failure) {
       if (handled.isEmpty()
           || !(failure.isAtCommit() || failure.hasEndedTransaction())

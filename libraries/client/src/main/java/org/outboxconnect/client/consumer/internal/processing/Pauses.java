@@ -48,6 +48,10 @@ final class Pauses {
     return pauses.isEmpty();
   }
 
+  boolean has(TopicPartition partition) {
+    return pauses.containsKey(partition);
+  }
+
   boolean hasAttempts(TopicPartition partition) {
     Pause pause = pauses.get(partition);
     return pause != null && pause.hasAttempts;

@@ -2,8 +2,6 @@ package org.outboxconnect.client.consumer.internal.processing;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,10 +21,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
-import org.outboxconnect.client.internal.Backend;
-import org.outboxconnect.client.internal.DuplicateRuns;
 
 /** Carries out the decisions of {@link RetryPolicy}. Not thread-safe. */
 final class RecordProcessor {
@@ -44,39 +39,24 @@ final class RecordProcessor {
   private final DeadLetterTopic topic;
   private final Stop stop;
   private final RetryPolicy policy;
-  private final HandlerTransactions transactions;
+  private final RecordTransactions transactions;
   private final Pauses pauses;
   private final Outages outages;
-  private final Unhandled unhandled;
-  private final DuplicateRuns duplicates;
 
   RecordProcessor(
-      Settings settings,
+      Shared shared,
       ConsumerDatabase database,
+      RecordTransactions transactions,
       DeadLetterTopic topic,
-      Outages outages,
-      Pauses pauses,
       Stop stop) {
-    this.pauses = pauses;
-    this.outages = outages;
-    this.unhandled = new Unhandled(settings);
-    this.duplicates = new DuplicateRuns(settings.name());
-    this.settings = settings;
+    this.settings = shared.settings();
+    this.pauses = shared.pauses();
+    this.outages = shared.outages();
     this.database = database;
+    this.transactions = transactions;
     this.topic = topic;
     this.stop = stop;
     this.policy = new RetryPolicy(settings.attempts(), settings.backoff());
-    this.transactions = new HandlerTransactions(settings, database, this::handle);
-  }
-
-  private void handle(Connection connection, List<Received.WithMessage> records) throws Exception {
-    try {
-      database.clock().handle(connection, records);
-    } finally {
-      if (!stop.isRequested()) { // a shutdown interrupts only after the request
-        Thread.interrupted();
-      }
-    }
   }
 
   /** When an attempt is counted. Counting it first costs a transaction, but includes crashes. */
@@ -153,7 +133,7 @@ final class RecordProcessor {
   private void applyOrPostpone(Received.WithMessage record, ConsumerDatabase.Write finish)
       throws HandlerFailure {
     try {
-      apply(List.of(record), () -> {}, finish);
+      transactions.apply(List.of(record), RecordTransactions.Guard.NONE, finish);
     } catch (HandlerFailure failure) {
       if (mustWait(record, failure)) {
         throw pauses.postpone(record, outages.record(record, failure), false);
@@ -226,51 +206,10 @@ final class RecordProcessor {
       }
     }
     if (!letters.isEmpty()) {
-      deadLetter(letters, null, RecordProcessor::requireDurable);
+      deadLetter(letters, null, RecordTransactions::requireDurable);
     }
     return applicable;
   }
-
-  /**
-   * Applies all of the records or none, in one transaction with {@code finish}. If a context has
-   * selected another database, {@code finish} follows separately; that database's inbox then
-   * recognizes the record after a crash between the two.
-   */
-  void apply(
-      List<Received.WithMessage> records, Runnable beforeHandler, ConsumerDatabase.Write finish)
-      throws HandlerFailure {
-    long start = System.nanoTime();
-    List<Received.WithMessage> rejected = new ArrayList<>();
-    List<Received.WithMessage> accepted = unhandled.select(records, rejected);
-    Applied applied =
-        transactions.run(
-            accepted,
-            (connection, hasContext) -> {
-              int count = transactions.apply(connection, accepted, beforeHandler);
-              Tables tables = database.tablesOn(connection);
-              boolean finishes =
-                  !hasContext || tables.progress().isVisible(accepted.get(0).partition());
-              if (finishes) {
-                finish.on(tables);
-              } else {
-                requireDurable(tables);
-              }
-              return new Applied(count, finishes);
-            });
-    if (!applied.isFinished) {
-      database.execute(finish);
-    }
-    Duration took = Duration.ofNanos(System.nanoTime() - start);
-    outages.succeeded(accepted);
-    rejected.forEach(unhandled::report);
-    if (!accepted.isEmpty()) {
-      duplicates.note(applied.count, accepted.size() - applied.count);
-      settings.report(
-          listener -> listener.applied(applied.count, accepted.size() - applied.count, took));
-    }
-  }
-
-  private record Applied(int count, boolean isFinished) {}
 
   /**
    * Sends the dead letters, and then inserts their rows. A crash between the two duplicates a dead
@@ -303,9 +242,5 @@ final class RecordProcessor {
               settings.name(), position, message, letter.reason(), letter.attempts(), failure);
       settings.failures().deadLetters().call(callback -> callback.accept(notice));
     }
-  }
-
-  private static void requireDurable(Tables tables) throws SQLException {
-    Backend.of(tables.connection()).requireDurableCommit();
   }
 }

@@ -41,7 +41,7 @@ public final class Redrive {
 
   /** Prepares the redrive, without connecting. */
   public Redrive(Settings settings) {
-    this(settings, new ConsumerDatabase(settings, new Stop()));
+    this(settings, new ConsumerDatabase(new Shared(settings), new Stop()));
   }
 
   Redrive(Settings settings, ConsumerDatabase database) {
@@ -163,7 +163,7 @@ public final class Redrive {
 
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
-    int count = transactions.apply(connection, accepted, () -> {});
+    int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
     Backend.of(connection).requireDurableCommit(); // the handler may have turned it off
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }

@@ -3,21 +3,21 @@ package org.outboxconnect.client.consumer.internal.processing;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** Applies the consumer's filter, and reports what it rejects. Not thread-safe. */
+/** Applies the consumer's filter, and reports what it rejects. Thread-safe. */
 final class Unhandled {
 
   private static final Logger LOG = System.getLogger(Unhandled.class.getName());
   private static final int MAX_LOGGED_TYPES = 1000;
 
   private final Settings settings;
-  private final Set<List<String>> logged = new HashSet<>();
+  private final Set<List<String>> logged = ConcurrentHashMap.newKeySet();
 
   Unhandled(Settings settings) {
     this.settings = settings;

@@ -23,7 +23,7 @@ public final class Worker implements AutoCloseable {
   private final DeadLetterTopic deadLetters;
   private final ConsumerDatabase database;
   private final Outages outages;
-  private final Pauses pauses = new Pauses();
+  private final Pauses pauses;
   private final BatchProcessor processor;
   private final ExecutorService executor;
   private volatile @Nullable Thread thread;
@@ -31,9 +31,11 @@ public final class Worker implements AutoCloseable {
   /** Creates the worker. Its thread starts with the first batch. */
   public Worker(Settings settings) {
     deadLetters = new DeadLetterTopic(settings, stop);
-    database = new ConsumerDatabase(settings, stop);
-    outages = new Outages(settings);
-    processor = new BatchProcessor(settings, database, deadLetters, outages, pauses, stop);
+    Shared shared = new Shared(settings);
+    database = new ConsumerDatabase(shared, stop);
+    outages = shared.outages();
+    pauses = shared.pauses();
+    processor = new BatchProcessor(shared, database, deadLetters, stop);
     executor = Executors.newSingleThreadExecutor(task -> newThread(settings.name(), task));
   }
 

@@ -1,0 +1,123 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Stop;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
+import org.outboxconnect.client.internal.Backend;
+
+/** Applies polled records in one transaction, and reports the result. Not thread-safe. */
+final class RecordTransactions {
+
+  private final Shared shared;
+  private final ConsumerDatabase database;
+  private final Stop stop;
+  private final HandlerTransactions transactions;
+  private Duration handlerTime = Duration.ZERO;
+
+  RecordTransactions(Shared shared, ConsumerDatabase database, Stop stop) {
+    this.shared = shared;
+    this.database = database;
+    this.stop = stop;
+    this.transactions = new HandlerTransactions(shared.settings(), database, this::handle);
+  }
+
+  /** A check in the open transaction, after the inbox insert and before the handler. */
+  @FunctionalInterface
+  interface Guard {
+    Guard NONE = (connection, newRecords) -> {};
+
+    void check(Connection connection, int newRecords) throws SQLException;
+  }
+
+  /**
+   * The result of a committed transaction.
+   *
+   * @param accepted the records that the filter has accepted, which now have an inbox row
+   * @param calls how many of those were new, and were given to the handler
+   * @param isInOwnDatabase false if a context has selected another database or schema
+   */
+  record Applied(
+      List<Received.WithMessage> accepted,
+      int calls,
+      Duration handlerTime,
+      boolean isInOwnDatabase) {}
+
+  /**
+   * Applies all of the records or none, in one transaction with {@code finish}. If a context has
+   * selected another database, {@code finish} follows separately; that database's inbox then
+   * recognizes the record after a crash between the two.
+   */
+  Applied apply(List<Received.WithMessage> records, Guard guard, ConsumerDatabase.Write finish)
+      throws HandlerFailure {
+    Applied applied = commit(records, guard, finish, finish);
+    shared.outages().succeeded(applied.accepted);
+    return applied;
+  }
+
+  /**
+   * Commits the records, and reports them to the application's listener.
+   *
+   * @param inside ends the transaction, if that is in the consumer's own database
+   * @param afterTenant otherwise runs in a second transaction; null for none
+   */
+  private Applied commit(
+      List<Received.WithMessage> records,
+      Guard guard,
+      ConsumerDatabase.Write inside,
+      ConsumerDatabase.@Nullable Write afterTenant)
+      throws HandlerFailure {
+    long start = System.nanoTime();
+    List<Received.WithMessage> rejected = new ArrayList<>();
+    List<Received.WithMessage> accepted = shared.unhandled().select(records, rejected);
+    Applied applied =
+        transactions.run(
+            accepted,
+            (connection, hasContext) -> {
+              int calls =
+                  transactions.apply(
+                      connection, accepted, newRecords -> guard.check(connection, newRecords));
+              Tables tables = database.tablesOn(connection);
+              boolean isOwn =
+                  !hasContext || tables.progress().isVisible(accepted.get(0).partition());
+              if (isOwn) {
+                inside.on(tables);
+              } else {
+                requireDurable(tables);
+              }
+              return new Applied(accepted, calls, calls > 0 ? handlerTime : Duration.ZERO, isOwn);
+            });
+    if (!applied.isInOwnDatabase && afterTenant != null) {
+      database.execute(afterTenant);
+    }
+    Duration took = Duration.ofNanos(System.nanoTime() - start);
+    rejected.forEach(shared.unhandled()::report);
+    if (!accepted.isEmpty()) {
+      int duplicates = accepted.size() - applied.calls;
+      shared.duplicates().note(applied.calls, duplicates);
+      shared.settings().report(listener -> listener.applied(applied.calls, duplicates, took));
+    }
+    return applied;
+  }
+
+  private void handle(Connection connection, List<Received.WithMessage> records) throws Exception {
+    long start = System.nanoTime();
+    try {
+      database.clock().handle(connection, records);
+    } finally {
+      handlerTime = Duration.ofNanos(System.nanoTime() - start);
+      if (!stop.isRequested()) { // a shutdown interrupts only after the request
+        Thread.interrupted();
+      }
+    }
+  }
+
+  static void requireDurable(Tables tables) throws SQLException {
+    Backend.of(tables.connection()).requireDurableCommit();
+  }
+}

@@ -1,0 +1,27 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
+import org.outboxconnect.client.internal.DuplicateRuns;
+
+/** What all threads of one consumer share. Each part is thread-safe. */
+record Shared(
+    Settings settings,
+    ConsumerTables tables,
+    Outages outages,
+    Pauses pauses,
+    Conflicts conflicts,
+    Unhandled unhandled,
+    DuplicateRuns duplicates) {
+
+  Shared(Settings settings) {
+    this(
+        settings,
+        new ConsumerTables(settings.name(), settings.schema(), settings.keyPolicy()),
+        new Outages(settings),
+        new Pauses(),
+        new Conflicts(settings),
+        new Unhandled(settings),
+        new DuplicateRuns(settings.name()));
+  }
+}

@@ -1,0 +1,58 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.time.Duration;
+
+/**
+ * Chooses how many records share a transaction, so that its handler calls take about 100 ms. A
+ * longer transaction holds the handler's locks for longer, and deadlocks with other consumers.
+ *
+ * <p>Duplicates and filtered records cost no call, so a transaction can have more records than
+ * calls. Not thread-safe.
+ */
+final class TransactionSize {
+
+  private static final Duration TARGET = Duration.ofMillis(100);
+
+  /** The factor by which a transaction can exceed the previous one. One fast call proves little. */
+  private static final int MAX_GROWTH = 4;
+
+  /** The factor by which a transaction may have more calls than were planned. */
+  private static final int TOLERANCE = 2;
+
+  private static final int MAX_RECORDS = 1 << 20;
+
+  private long calls = 1;
+  private long records = 1;
+
+  /** The number of records for the next transaction. */
+  int records() {
+    return (int) records;
+  }
+
+  /**
+   * Whether a transaction may call the handler for its new records. If there are too many, the
+   * caller rolls back, and the next transaction is smaller.
+   */
+  boolean allows(int transactionRecords, int newRecords) {
+    if (newRecords <= TOLERANCE * calls) {
+      return true;
+    }
+    records = transactionRecords * calls / newRecords;
+    return false;
+  }
+
+  /** Learns from a committed transaction. */
+  void committed(int transactionRecords, int handlerCalls, Duration handlerTime) {
+    long fitting = MAX_RECORDS;
+    if (handlerCalls > 0) {
+      long inTarget = TARGET.toNanos() * handlerCalls / Math.max(1, handlerTime.toNanos());
+      calls = limitGrowth(inTarget, calls);
+      fitting = calls * transactionRecords / handlerCalls;
+    }
+    records = limitGrowth(fitting, records);
+  }
+
+  private static long limitGrowth(long wanted, long previous) {
+    return Math.max(1, Math.min(wanted, Math.min(MAX_GROWTH * previous, MAX_RECORDS)));
+  }
+}
