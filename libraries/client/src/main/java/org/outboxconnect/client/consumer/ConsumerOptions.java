@@ -27,6 +27,7 @@ import org.outboxconnect.contract.internal.Backoff;
 final class ConsumerOptions {
 
   static final int DEFAULT_ATTEMPTS = 5;
+  static final int MAX_PARALLEL_KEYS = 1024;
 
   @Nullable String name;
   @Nullable KafkaSettings kafka;
@@ -41,6 +42,7 @@ final class ConsumerOptions {
   InboxTracing tracing = InboxTracing.global();
   boolean handlesBatches;
   @Nullable TransactionPer transactionPer;
+  int parallelKeys;
   int attempts = DEFAULT_ATTEMPTS;
   Backoff backoff = new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
   @Nullable String deadLetterTopic;
@@ -83,6 +85,7 @@ final class ConsumerOptions {
             new SafeListener<>(onDeadLetter)),
         scope,
         scope == TransactionPer.BATCH && transactionPer == null && !handlesBatches,
+        parallelKeys,
         attempts,
         backoff,
         deadLetterTopic == null ? inbox + ".dead-letters" : deadLetterTopic,
@@ -91,7 +94,12 @@ final class ConsumerOptions {
   }
 
   private TransactionPer scope() {
-    if (context != null) {
+    if (parallelKeys > 0 && (handlesBatches || transactionPer == TransactionPer.BATCH)) {
+      throw new IllegalStateException(
+          "Inbox consumer cannot combine parallelKeys with %s, because parallel keys need a transaction for each record. [Hint: remove one of the two]"
+              .formatted(handlesBatches ? "batchHandler" : "transactionPer(BATCH)"));
+    }
+    if (context != null || parallelKeys > 0) {
       return TransactionPer.RECORD;
     }
     return transactionPer == null ? TransactionPer.BATCH : transactionPer;

@@ -118,7 +118,7 @@ public final class InboxConsumer implements AutoCloseable {
 
     /**
      * Sets the database that holds the inbox and that the handler writes to. The consumer uses one
-     * connection at a time.
+     * connection at a time, and one more for each of its {@link #parallelKeys}.
      */
     public Builder dataSource(DataSource dataSource) {
       options.dataSource = requireNonNull(dataSource, "dataSource");
@@ -281,6 +281,28 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
+    /**
+     * Handles up to this many keys at the same time, also of one partition. It is off by default.
+     * The records of a key still run in order, each in its own transaction, and records without a
+     * key count as one key of their partition. While a record waits for a retry, only its key
+     * waits.
+     *
+     * <p>The handler, the filter and the context must be thread-safe, and the pool should have one
+     * connection more than this number. The consumer reads up to 20,000 records or 32 MiB ahead,
+     * shared equally among its partitions. A partition that has used up its share pauses.
+     *
+     * @param keys from 1 to 1,024
+     */
+    public Builder parallelKeys(int keys) {
+      if (keys < 1 || keys > ConsumerOptions.MAX_PARALLEL_KEYS) {
+        throw new IllegalArgumentException(
+            "parallelKeys is %d, expected 1 to %d. [Hint: leave it out to handle one record at a time]"
+                .formatted(keys, ConsumerOptions.MAX_PARALLEL_KEYS));
+      }
+      options.parallelKeys = keys;
+      return this;
+    }
+
     /** Sets how often a record is tried individually before it is dead-lettered; 5 by default. */
     public Builder attempts(int attempts) {
       if (attempts < 1) {
@@ -350,7 +372,8 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Creates the consumer, without connecting.
      *
-     * @throws IllegalStateException if kafka, topics, data source or handler is missing
+     * @throws IllegalStateException if kafka, topics, data source or handler is missing, or if
+     *     {@link #parallelKeys} is combined with batches
      * @throws IllegalArgumentException if the name is not valid for {@link Inbox#forConsumer}
      */
     public InboxConsumer build() {

@@ -135,6 +135,8 @@ final class ConsumerStack implements BeforeAllCallback, AfterAllCallback {
                       // The members of a consumer-protocol group hear of changes this often.
                       .setting("group.consumer.min.heartbeat.interval.ms", "200")
                       .setting("group.consumer.heartbeat.interval.ms", "200")
+                      .setting("group.consumer.min.session.timeout.ms", "4000")
+                      .setting("group.consumer.session.timeout.ms", "4000")
                       .setting("group.min.session.timeout.ms", "500")
                       .start(folder),
               task -> new Thread(task, "broker").start());

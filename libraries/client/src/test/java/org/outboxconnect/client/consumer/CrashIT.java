@@ -5,7 +5,6 @@ import static org.outboxconnect.client.consumer.Scene.header;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayNameGeneration;
@@ -16,7 +15,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.stack.process.ChildProcess;
-import org.outboxconnect.stack.process.JavaCommand;
 import org.outboxconnect.stack.process.Wait;
 
 /** A record that takes the process with it: each attempt ends in a real process that is gone. */
@@ -30,29 +28,32 @@ class CrashIT {
 
   /** The first crash blames nobody, because several records were in flight. */
   @ParameterizedTest
-  @CsvSource({"BATCH, 20, 3", "RECORD, 20, 3"})
+  @CsvSource({"BATCH, 20, 3", "RECORD, 20, 3", "PARALLEL, 20, 3"})
   void should_set_the_record_aside_when_it_has_ended_the_process_often_enough(
-      TransactionPer transactionPer, int others, int expectedEnds) {
+      String mode, int others, int expectedEnds) {
     IntStream.range(0, others / 2).forEach(i -> scene.send("key-" + i, "" + i));
     scene.send("bad", "poison");
     IntStream.range(others / 2, others).forEach(i -> scene.send("key-" + i, "" + i));
     scene.flush();
 
     for (int end = 0; end < expectedEnds; end++) {
-      crash(transactionPer);
+      crash(mode);
     }
-    finish(transactionPer, others + 1);
+    finish(mode, others + 1);
 
     assertThat(scene.parked())
         .containsExactly("bad process_ended 2 the process exited while handling the record");
     assertThat(header(scene.deadLetters().get(0), "inbox.dead.reason")).isEqualTo("process_ended");
     assertThat(scene.attempts()).isEmpty();
-    assertThat(scene.effects())
-        .containsExactlyElementsOf(IntStream.range(0, others).mapToObj(i -> "" + i).toList());
+    List<String> expected = IntStream.range(0, others).mapToObj(i -> "" + i).toList();
+    assertThat(scene.effects()).containsExactlyInAnyOrderElementsOf(expected);
+    if (!mode.equals(DyingConsumer.PARALLEL)) {
+      assertThat(scene.effects()).isEqualTo(expected);
+    }
   }
 
-  private void crash(TransactionPer transactionPer) {
-    try (ChildProcess process = start(transactionPer)) {
+  private void crash(String mode) {
+    try (ChildProcess process = DyingConsumer.start(stack, scene, mode, "classic")) {
       assertThat(process.awaitExit(Duration.ofMinutes(2))).as("the process has ended").isTrue();
       assertThat(process.exitCode()).hasValue(137);
       assertThat(process.logTail(5)).contains("halting");
@@ -60,8 +61,12 @@ class CrashIT {
   }
 
   /** This consumer would apply the poison, so one attempt too many shows as an effect. */
-  private void finish(TransactionPer transactionPer, int records) {
-    scene.start(scene.builder().attempts(DyingConsumer.ATTEMPTS).transactionPer(transactionPer));
+  private void finish(String mode, int records) {
+    InboxConsumer.Builder builder = scene.builder().attempts(DyingConsumer.ATTEMPTS);
+    scene.start(
+        mode.equals(DyingConsumer.PARALLEL)
+            ? builder.parallelKeys(4)
+            : builder.transactionPer(TransactionPer.valueOf(mode)));
     scene.awaitCommitted(records);
   }
 
@@ -86,24 +91,10 @@ class CrashIT {
         () -> scene.attempts().equals(List.of("1 java.lang.IllegalStateException")));
     first.close();
 
-    crash(TransactionPer.BATCH);
+    crash("BATCH");
     assertThat(scene.attempts()).containsExactly("2 none");
-    finish(TransactionPer.BATCH, 1);
+    finish("BATCH", 1);
     assertThat(scene.parked())
         .containsExactly("bad process_ended 2 the process exited while handling the record");
-  }
-
-  private ChildProcess start(TransactionPer transactionPer) {
-    String url =
-        "%s?user=%s&password=%s"
-            .formatted(
-                stack.postgres().jdbcUrl(), stack.postgres().user(), stack.postgres().password());
-    return ChildProcess.start(
-        "consumer",
-        JavaCommand.of(System.getProperty("java.class.path"), DyingConsumer.class.getName())
-            .arguments(stack.broker().bootstrapServers(), url, scene.name(), transactionPer.name()),
-        Map.of(),
-        stack.folder().path(),
-        stack.folder().log(scene.name()));
   }
 }

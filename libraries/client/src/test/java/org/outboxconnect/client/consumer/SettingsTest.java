@@ -25,6 +25,15 @@ class SettingsTest {
       Map.of("bootstrap.servers", "localhost:9092", "group.id", "shipping");
 
   @Test
+  void should_refuse_parallel_keys_that_cannot_work() {
+    assertThatThrownBy(() -> complete().parallelKeys(0)).hasMessageContaining("expected 1 to 1024");
+    assertThatThrownBy(complete().parallelKeys(2).transactionPer(TransactionPer.BATCH)::build)
+        .hasMessageContaining("transactionPer(BATCH)");
+    assertThatThrownBy(complete().parallelKeys(2).batchHandler((connection, all) -> {})::build)
+        .hasMessageContaining("batchHandler");
+  }
+
+  @Test
   void should_have_defaults_for_all_that_is_not_given() {
     Settings settings = complete().settings();
 

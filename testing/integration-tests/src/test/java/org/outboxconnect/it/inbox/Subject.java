@@ -75,13 +75,12 @@ record Subject(String wave, long seed, boolean hasInbox) {
 
   private InboxConsumer.Builder builder(Map<String, Object> kafka, DataSource dataSource) {
     Plan.Setup setup = plan().setup();
-    return InboxConsumer.builder()
+    return withScope(InboxConsumer.builder(), setup)
         .kafka(kafka)
         .topics(topic())
         .dataSource(dataSource)
         .deadLetterTopic(deadLetterTopic(wave))
         .keyPolicy(setup.policy())
-        .transactionPer(setup.transactionPer())
         .attempts(Plan.ATTEMPTS)
         .failurePolicy(
             (message, failure) ->
@@ -90,5 +89,15 @@ record Subject(String wave, long seed, boolean hasInbox) {
                     : FailurePolicy.standard().decide(message, failure))
         .maxWait(MAX_WAIT)
         .backoff(FIRST_PAUSE, LONGEST_PAUSE);
+  }
+
+  /**
+   * Of the plans with a record handler, some keep the default scope, and some have parallel keys.
+   */
+  private InboxConsumer.Builder withScope(InboxConsumer.Builder builder, Plan.Setup setup) {
+    if (setup.byBatch() || seed % 3 == 0) {
+      return builder.transactionPer(setup.transactionPer());
+    }
+    return seed % 3 == 1 ? builder.parallelKeys(3) : builder;
   }
 }

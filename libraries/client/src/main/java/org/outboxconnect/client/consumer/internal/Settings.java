@@ -19,6 +19,7 @@ import org.outboxconnect.contract.internal.Backoff;
  * The validated settings of a consumer.
  *
  * @param sizesTransactions whether a batch is divided into transactions of about 100 ms
+ * @param parallelKeys how many keys are handled at the same time; 0 if records are handled in order
  */
 public record Settings(
     String name,
@@ -35,6 +36,7 @@ public record Settings(
     FailureSettings failures,
     TransactionPer transactionPer,
     boolean sizesTransactions,
+    int parallelKeys,
     int attempts,
     Backoff backoff,
     String deadLetterTopic,

@@ -39,22 +39,20 @@ public final class DeadLetterTopic implements AutoCloseable {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5); // nothing is in flight
 
   private final Settings settings;
-  private final Stop stop;
   private @Nullable Producer<byte[], byte[]> producer;
 
-  /** Creates the writer. A request on {@code stop} ends its retries. */
-  public DeadLetterTopic(Settings settings, Stop stop) {
+  /** Creates the writer, without connecting. */
+  public DeadLetterTopic(Settings settings) {
     this.settings = settings;
-    this.stop = stop;
   }
 
   /**
    * Sends the records in order, retrying while the brokers are unavailable.
    *
    * @throws InboxConsumerException if the brokers reject one
-   * @throws Stopped on request; some may have been sent
+   * @throws Stopped after a request on {@code stop}; some may have been sent
    */
-  public void send(List<DeadLetter> letters) {
+  public void send(List<DeadLetter> letters, Stop stop) {
     for (int failures = 1; ; failures++) {
       try {
         sendOnce(letters);

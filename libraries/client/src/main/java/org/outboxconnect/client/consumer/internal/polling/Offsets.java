@@ -100,12 +100,12 @@ final class Offsets {
   /** Takes over the progress of a batch, for the next commit. */
   void advance(Batch batch) {
     batch
-        .next()
+        .commits()
         .forEach(
-            (partition, next) -> {
-              setCheckpoint(partition, batch.checkpoint(partition));
+            (partition, commit) -> {
+              setCheckpoint(partition, commit.checkpoint());
               String metadata = bookmarks.getOrDefault(partition, Bookmark.NONE).toMetadata(name);
-              uncommitted.put(partition, new OffsetAndMetadata(next, metadata));
+              uncommitted.put(partition, new OffsetAndMetadata(commit.offset(), metadata));
             });
   }
 

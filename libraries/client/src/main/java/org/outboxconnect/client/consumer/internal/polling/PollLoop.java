@@ -3,6 +3,7 @@ package org.outboxconnect.client.consumer.internal.polling;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -36,6 +37,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   private static final Duration IDLE_POLL = Duration.ofMillis(200);
   private static final Duration BUSY_POLL = Duration.ofMillis(10);
   private static final Duration BUSY_WAIT = Duration.ofMillis(100);
+  private static final Duration LOG_END_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(5);
   private static final Duration IDLE_CHECK = Duration.ofSeconds(10);
 
@@ -44,8 +46,11 @@ final class PollLoop implements ConsumerRebalanceListener {
   private final Worker worker;
   private final Stop closing;
   private final Offsets offsets;
+  private final Set<TopicPartition> assigned = new HashSet<>();
   private @Nullable Batch inFlight;
+  private boolean isShutDown;
   private long checkDueAt = System.nanoTime();
+  private long logEndsDueAt = System.nanoTime();
 
   PollLoop(
       Settings settings,
@@ -66,10 +71,12 @@ final class PollLoop implements ConsumerRebalanceListener {
     while (!closing.isRequested()) {
       if (inFlight == null) {
         offsets.commit();
+        worker.watch();
         begin(poll(resume()));
       } else if (inFlight.awaitEnd(BUSY_WAIT)) {
         settle(inFlight);
         if (!closing.isRequested()) {
+          worker.watch();
           begin(poll(Duration.ZERO)); // with a backlog, the next records are buffered
         }
       } else {
@@ -92,23 +99,48 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   /**
    * Starts a batch with the polled records. If there are none, it starts an empty batch after an
-   * assignment and periodically, which checks the database.
+   * assignment, periodically and at the worker's request, which checks the database.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
-    if (!verifyPositions(records) || (records.isEmpty() && System.nanoTime() - checkDueAt < 0)) {
+    if (!verifyPositions(records)) {
+      return;
+    }
+    boolean isCheckDue = System.nanoTime() - checkDueAt >= 0;
+    if (records.isEmpty() && !isCheckDue && !worker.wantsBatch()) {
       return;
     }
     checkDueAt = System.nanoTime() + IDLE_CHECK.toNanos();
     ifAssigned(consumer.assignment(), each -> consumer.pause(List.of(each)));
     Map<TopicPartition, Long> ends = new HashMap<>();
-    ifAssigned(
-        records.partitions(),
-        each -> {
-          long position = consumer.position(each);
-          ends.put(each, position);
-          worker.noteLogEnd(each, () -> position + consumer.currentLag(each).orElse(0));
-        });
+    ifAssigned(records.partitions(), each -> ends.put(each, consumer.position(each)));
+    noteLogEnds(ends);
     start(new Batch(records, ends, offsets.checkpoints(), offsets.mirrored()));
+  }
+
+  /**
+   * Tells the worker where the logs of the polled partitions end. With parallel keys, a partition
+   * can stay paused for a whole outage, so the brokers are asked from time to time.
+   */
+  private void noteLogEnds(Map<TopicPartition, Long> positions) {
+    ifAssigned(
+        positions.keySet(),
+        each ->
+            worker.noteLogEnd(
+                each,
+                () -> positions.getOrDefault(each, 0L) + consumer.currentLag(each).orElse(0)));
+    Set<TopicPartition> waiting = worker.partitionsWithOutage();
+    if (settings.parallelKeys() > 0
+        && !waiting.isEmpty()
+        && System.nanoTime() - logEndsDueAt >= 0) {
+      logEndsDueAt = System.nanoTime() + IDLE_CHECK.toNanos();
+      try {
+        consumer
+            .endOffsets(waiting, LOG_END_TIMEOUT)
+            .forEach((partition, end) -> worker.noteLogEnd(partition, () -> end));
+      } catch (RetriableException e) {
+        LOG.log(Level.DEBUG, "Cannot read the end offsets: {0}", Failures.describe(e));
+      }
+    }
   }
 
   /**
@@ -195,17 +227,18 @@ final class PollLoop implements ConsumerRebalanceListener {
           : new InboxConsumerException(
               "The inbox consumer failed: " + Failures.describe(failure), failure);
     }
-    Map<TopicPartition, Long> next = ended.next();
-    next.keySet().removeIf(ended::isFinished);
-    next.forEach(
-        (partition, offset) -> ifAssigned(Set.of(partition), each -> consumer.seek(each, offset)));
+    ended
+        .unread()
+        .forEach(
+            (partition, offset) ->
+                ifAssigned(Set.of(partition), each -> consumer.seek(each, offset)));
     ended.rewinds().forEach(this::rewind);
     resume();
   }
 
-  /** Resumes the partitions that do not wait for a retry, and returns how long to poll. */
+  /** Resumes the partitions that the worker can take records of, and returns how long to poll. */
   private Duration resume() {
-    Duration timeout = IDLE_POLL;
+    Duration timeout = worker.patience().orElse(IDLE_POLL);
     for (TopicPartition partition : new HashSet<>(consumer.paused())) {
       Duration pause = worker.pauseOf(partition);
       if (pause.isZero()) {
@@ -242,6 +275,7 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   @Override
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+    assigned.addAll(partitions);
     offsets.assigned(partitions);
     if (inFlight != null) {
       ifAssigned(partitions, each -> consumer.pause(List.of(each)));
@@ -252,15 +286,23 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   @Override
   public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+    List<Batch> open = new ArrayList<>();
     if (inFlight != null && inFlight.touches(partitions)) {
+      open.add(inFlight);
+    }
+    if (!isShutDown) {
+      worker.handOver(partitions).ifPresent(open::add);
+    }
+    if (!open.isEmpty()) {
       worker.stop();
-      if (!inFlight.awaitEnd(settings.kafka().handlerGracePeriod())) {
+      // Batches end in their order, so the last one stands for both.
+      if (!open.get(open.size() - 1).awaitEnd(settings.kafka().handlerGracePeriod())) {
         LOG.log(
             Level.WARNING,
             "Partitions are revoked while their records are still in flight; their new owner"
                 + " waits for that transaction");
       }
-      offsets.advance(inFlight);
+      open.forEach(offsets::advance);
     }
     offsets.commit();
     forget(partitions);
@@ -285,21 +327,29 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   private void forget(Collection<TopicPartition> partitions) {
+    assigned.removeAll(partitions);
     offsets.revoked(partitions);
-    worker.forget(partitions);
     if (inFlight != null) {
-      inFlight.revoke(partitions);
+      inFlight.revoke(partitions); // first, or the batch could give the worker new records of them
     }
+    worker.forget(partitions);
   }
 
-  /** Waits for the open transaction or cancels it, then commits the finished offsets. */
+  /** Waits for the open transactions or cancels them, then commits the finished offsets. */
   void shutDown() {
+    isShutDown = true;
+    List<Batch> open = new ArrayList<>();
     if (inFlight != null) {
+      open.add(inFlight);
+    }
+    worker.handOver(assigned).ifPresent(open::add);
+    if (!open.isEmpty()) {
       worker.stop();
-      if (!inFlight.awaitEnd(settings.kafka().handlerGracePeriod())) {
-        cancel(inFlight);
+      Batch last = open.get(open.size() - 1);
+      if (!last.awaitEnd(settings.kafka().handlerGracePeriod())) {
+        cancel(last);
       }
-      offsets.advance(inFlight);
+      open.forEach(offsets::advance);
       inFlight = null;
     }
     offsets.commit();

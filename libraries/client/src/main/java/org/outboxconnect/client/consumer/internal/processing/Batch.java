@@ -1,10 +1,11 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
+import static java.util.Objects.requireNonNull;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +25,7 @@ import org.outboxconnect.client.consumer.internal.Received;
 
 /**
  * The records of one poll and their progress. The worker writes the progress and the polling thread
- * reads it; only the polling thread tracks revoked partitions.
+ * reads it. Nothing is committed for a partition until the worker has reported where it stands.
  */
 public final class Batch {
 
@@ -34,11 +35,28 @@ public final class Batch {
   private final Map<TopicPartition, Long> checkpoints;
   private final Map<TopicPartition, Long> mirroredCheckpoints = new HashMap<>();
   private final Map<TopicPartition, OptionalLong> rewinds = new ConcurrentHashMap<>();
-  private final Set<TopicPartition> revoked = new HashSet<>();
-  private final Map<TopicPartition, Long> finishedTo = new ConcurrentHashMap<>();
+  private final Set<TopicPartition> revoked = ConcurrentHashMap.newKeySet();
+  private final Map<TopicPartition, Commit> commits = new ConcurrentHashMap<>();
+
+  /** The partitions that have to be read again, each with the offset of its first unused record. */
+  private final Map<TopicPartition, Long> unread = new ConcurrentHashMap<>();
+
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile @Nullable Throwable failure;
+
+  /**
+   * What may be committed for a partition.
+   *
+   * @param checkpoint the lowest {@code finished_to} that the database can have if it has lost
+   *     nothing
+   */
+  public record Commit(long offset, long checkpoint) {}
+
+  /** Creates a batch without records, in which the worker hands partitions over. */
+  static Batch empty() {
+    return new Batch(ConsumerRecords.empty(), Map.of(), Map.of(), Set.of());
+  }
 
   /**
    * Creates the batch of one poll.
@@ -60,6 +78,7 @@ public final class Batch {
       if (!own.isEmpty()) {
         long first = own.get(0).offset();
         records.addAll(own);
+        unread.put(partition, first);
         ranges.put(partition, new Range(first, own.get(own.size() - 1).offset() + 1));
         this.checkpoints.put(partition, Math.min(first, checkpoints.getOrDefault(partition, 0L)));
       }
@@ -82,8 +101,15 @@ public final class Batch {
   }
 
   /** The lowest {@code finished_to} that the database can have if it has lost nothing. */
-  public long checkpoint(TopicPartition partition) {
-    return finishedTo.getOrDefault(partition, checkpoints.getOrDefault(partition, 0L));
+  long checkpoint(TopicPartition partition) {
+    Commit commit = commits.get(partition);
+    return commit == null ? checkpoints.getOrDefault(partition, 0L) : commit.checkpoint;
+  }
+
+  /** The consumer's position after the poll, in a partition that has records. */
+  long position(TopicPartition partition) {
+    return Math.max(
+        requireNonNull(ranges.get(partition)).end(), positions.getOrDefault(partition, 0L));
   }
 
   /**
@@ -101,9 +127,7 @@ public final class Batch {
 
   /** The requested rewinds of partitions that are still assigned. */
   public Map<TopicPartition, OptionalLong> rewinds() {
-    Map<TopicPartition, OptionalLong> assigned = new HashMap<>(rewinds);
-    assigned.keySet().removeAll(revoked);
-    return assigned;
+    return ofAssigned(rewinds);
   }
 
   /**
@@ -123,13 +147,39 @@ public final class Batch {
     return released.copy().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS).join();
   }
 
-  /** Marks all records before these offsets as settled. */
+  /** Reports that the records of all earlier batches are settled. */
+  void finishedEarlierBatches() {
+    ranges.forEach((partition, range) -> report(partition, range.first(), checkpoint(partition)));
+  }
+
+  /** Reports that all records before these offsets are settled. */
   void finished(Map<TopicPartition, Long> ends) {
-    finishedTo.putAll(ends);
+    ends.forEach(
+        (partition, end) -> {
+          boolean isComplete = end == requireNonNull(ranges.get(partition)).end();
+          long next = isComplete ? position(partition) : end;
+          report(partition, next, end);
+          continueAt(partition, next);
+        });
+  }
+
+  /** Reports the offset that may be committed for a partition, and its checkpoint. */
+  void report(TopicPartition partition, long committable, long checkpoint) {
+    commits.put(partition, new Commit(committable, checkpoint));
+  }
+
+  /** Sets the next offset to read in a partition. */
+  void continueAt(TopicPartition partition, long offset) {
+    if (ranges.containsKey(partition) && offset == position(partition)) {
+      unread.remove(partition);
+    } else {
+      unread.put(partition, offset);
+    }
   }
 
   boolean isSettled(Received record) {
-    return record.raw().offset() < finishedTo.getOrDefault(record.partition(), 0L);
+    Commit commit = commits.get(record.partition());
+    return commit != null && record.raw().offset() < commit.offset;
   }
 
   void end(@Nullable Throwable reason) {
@@ -163,25 +213,23 @@ public final class Batch {
     revoked.addAll(partitions);
   }
 
-  /** The next offset to read in each partition that is still assigned. */
-  public Map<TopicPartition, Long> next() {
-    Map<TopicPartition, Long> next = new HashMap<>();
-    ranges.forEach(
-        (partition, range) -> {
-          long offset = finishedTo.getOrDefault(partition, range.first());
-          next.put(
-              partition,
-              offset == range.end()
-                  ? Math.max(offset, positions.getOrDefault(partition, offset))
-                  : offset);
-        });
-    next.keySet().removeAll(revoked);
-    return next;
+  boolean isRevoked(TopicPartition partition) {
+    return revoked.contains(partition);
   }
 
-  /** Whether all of the partition's records are settled. */
-  public boolean isFinished(TopicPartition partition) {
-    Range range = ranges.get(partition);
-    return range != null && finishedTo.getOrDefault(partition, range.first()) == range.end();
+  /** What may be committed for the partitions that are still assigned. */
+  public Map<TopicPartition, Commit> commits() {
+    return ofAssigned(commits);
+  }
+
+  /** The offsets to which the consumer has to seek, in the partitions that are still assigned. */
+  public Map<TopicPartition, Long> unread() {
+    return ofAssigned(unread);
+  }
+
+  private <T> Map<TopicPartition, T> ofAssigned(Map<TopicPartition, T> all) {
+    Map<TopicPartition, T> assigned = new HashMap<>(all);
+    assigned.keySet().removeAll(revoked);
+    return assigned;
   }
 }

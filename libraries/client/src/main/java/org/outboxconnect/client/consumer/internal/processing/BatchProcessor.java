@@ -1,6 +1,5 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,8 +8,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -24,15 +21,9 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
 import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.Applied;
-import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
-import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
-import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
-import org.outboxconnect.client.internal.Backend;
-import org.outboxconnect.client.internal.InboxDefect;
-import org.outboxconnect.client.internal.TestResets;
 
 /** Processes the records of a poll together, or individually after a failure or a crash. */
-final class BatchProcessor {
+final class BatchProcessor implements Processor {
 
   /** How long an open transaction waits for the offset commit of the previous batch. */
   private static final Duration MAX_IDLE_IN_TRANSACTION = Duration.ofMillis(500);
@@ -58,54 +49,50 @@ final class BatchProcessor {
     this.retries = new RequestedRetries(settings, database, stop);
   }
 
-  /** A batch's records, and what the tables held about them when it began. */
-  private record Begun(
-      Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
-
-    boolean hasDeadLetters() {
-      return !parked.isEmpty() || records.stream().anyMatch(Received.Unreadable.class::isInstance);
-    }
-  }
-
-  /**
-   * Processes the batch and records its progress in it.
-   *
-   * @throws Stopped on request, or if the database has lost transactions
-   * @throws InboxConsumerException if the consumer cannot continue
-   */
-  void process(Batch batch) {
+  @Override
+  public void process(Batch batch) {
+    batch.finishedEarlierBatches();
     List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
-    Begun begun = database.query(tables -> begin(tables, batch, records));
+    Begun begun =
+        database.query(
+            tables -> Begun.begin(settings, tables, batch, batch.assignedRanges(), records));
     if (!records.isEmpty()) {
       processRecords(begun);
     }
-    if (begun.previous.stream().anyMatch(Progress::anyParked)) {
-      retries.runIfDue(batch);
+    if (begun.anyParked() && retries.isDue()) {
+      batch.awaitRelease();
+      retries.run(batch.assignedRanges().keySet());
     }
+  }
+
+  @Override
+  public Duration pauseOf(TopicPartition partition) {
+    return pauses.remaining(partition);
   }
 
   private void processRecords(Begun begun) {
     List<Received> resumed =
         pauses.isEmpty()
             ? List.of()
-            : byPartition(begun.records).stream()
+            : byPartition(begun.records()).stream()
                 .map(own -> own.get(0))
-                .filter(first -> pauses.resume(first) && !begun.parked.contains(first))
+                .filter(first -> pauses.resume(first) && !begun.parked().contains(first))
                 .toList();
     List<Received> records = retry(begun, resumed);
     if (records.isEmpty()) {
       return;
     }
     if (begun.hasDeadLetters()) {
-      begun.batch.awaitRelease();
+      begun.batch().awaitRelease();
       Set<TopicPartition> active = ends(records).keySet();
       topic.send( // a row does not prove that the topic has the record
-          begun.parked.redelivered().stream()
+          begun.parked().redelivered().stream()
               .filter(letter -> active.contains(letter.record().partition()))
-              .toList());
+              .toList(),
+          stop);
     }
     Set<TopicPartition> retried = ends(resumed).keySet();
-    if (begun.previous.stream()
+    if (begun.previous().stream()
         .anyMatch(row -> row.interrupted() && !retried.contains(row.partition()))) {
       processIndividually(begun, records, Counting.BEFORE_ATTEMPT);
     } else if (settings.transactionPer() == TransactionPer.RECORD) {
@@ -137,7 +124,7 @@ final class BatchProcessor {
   /** The records that are not settled, and whose partition does not wait for a retry. */
   private List<Received> remaining(Begun begun, List<Received> records) {
     return records.stream()
-        .filter(record -> !begun.batch.isSettled(record) && !pauses.has(record.partition()))
+        .filter(record -> !begun.batch().isSettled(record) && !pauses.has(record.partition()))
         .toList();
   }
 
@@ -152,7 +139,7 @@ final class BatchProcessor {
 
   /** Retries the records that were postponed, and returns those that can follow them. */
   private List<Received> retry(Begun begun, List<Received> resumed) {
-    List<Received> rest = new ArrayList<>(begun.records);
+    List<Received> rest = new ArrayList<>(begun.records());
     for (Received record : resumed) {
       if (processOne(begun, record, Counting.BEFORE_ATTEMPT)) {
         rest.remove(record);
@@ -182,7 +169,7 @@ final class BatchProcessor {
     try {
       processIndividually(begun, records, Counting.ON_FAILURE);
     } catch (Stopped | InboxConsumerException notACrash) {
-      cancel(begun.batch.ranges().keySet());
+      cancel(begun.batch().ranges().keySet());
       throw notACrash;
     }
   }
@@ -199,74 +186,21 @@ final class BatchProcessor {
     }
   }
 
-  private Begun begin(Tables tables, Batch batch, List<Received> records) throws SQLException {
-    List<Progress> previous = tables.progress().begin(batch.assignedRanges(), records);
-    requireCheckpoints(tables, batch, previous);
-    ParkedRecords parked =
-        !records.isEmpty() && previous.stream().anyMatch(Progress::anyParked)
-            ? tables.parked().find(records, batch.ranges())
-            : new ParkedRecords(settings.keyPolicy());
-    Begun begun = new Begun(batch, records, previous, parked);
-    if (records.isEmpty() || begun.hasDeadLetters()) { // otherwise the first insert checks it
-      Optional<InboxDefect> defect = Backend.of(tables.connection()).findDefect(settings.schema());
-      if (defect.isPresent()) {
-        throw new InboxConsumerException(
-            "Inbox consumer [%s] cannot continue: %s"
-                .formatted(settings.name(), defect.get().explanation()),
-            null);
-      }
-    }
-    return begun;
-  }
-
-  /** Rolls back and requests a rewind if the database is behind what it has committed. */
-  private void requireCheckpoints(Tables tables, Batch batch, List<Progress> previous)
-      throws SQLException {
-    List<Progress> behind = new ArrayList<>();
-    for (Progress row : previous) {
-      Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A mirror can rename a topic, and the database then has the checkpoint under the old name.
-      if (row.unfinished().first() < batch.checkpoint(row.partition())
-          && !(row.run() == null
-              && mirrored != null
-              && tables.progress().hasReachedUnderOtherName(row.partition(), mirrored))) {
-        behind.add(row);
-      }
-    }
-    for (Progress row : behind) {
-      if (row.run() == null && !settings.kafka().resetsToEarliest()) {
-        throw new InboxConsumerException(
-            ("Inbox consumer [%s] has committed offsets for %s, but inbox_progress has no row for it:"
-                    + " the database was restored or replaced, and effects may be missing. [Hint: choose"
-                    + " where to resume with kafka-consumer-groups --reset-offsets, or set"
-                    + " auto.offset.reset=earliest. %s]")
-                .formatted(settings.name(), row.partition(), TestResets.AFTER_TRUNCATE),
-            null);
-      }
-      batch.rewind(
-          row.partition(),
-          row.run() == null ? OptionalLong.empty() : OptionalLong.of(row.unfinished().first()));
-    }
-    if (!behind.isEmpty()) {
-      throw new Stopped();
-    }
-  }
-
   /**
    * Applies the records in one transaction. After a failure, only the partition that caused it is
    * processed record by record.
    */
   private void processTogether(Begun begun, List<Received> records) {
-    List<Received.WithMessage> selected = processor.select(records, begun.parked);
+    List<Received.WithMessage> selected = processor.select(records, begun.parked());
     Map<TopicPartition, Long> ends = ends(records);
     try {
-      Applied applied = applyWhenReleased(begun.batch, selected, finish(begun.batch, ends));
+      Applied applied = applyWhenReleased(begun.batch(), selected, finish(begun.batch(), ends));
       size.committed(selected.size(), applied.calls(), applied.handlerTime());
-      begun.batch.finished(ends);
+      begun.batch().finished(ends);
     } catch (Regroup regroup) {
       throw regroup; // the records stay in flight
     } catch (Stopped | InboxConsumerException notACrash) {
-      cancel(begun.batch.ranges().keySet());
+      cancel(begun.batch().ranges().keySet());
       throw notACrash;
     } catch (HandlerFailure failure) {
       if (selected.size() == 1
@@ -318,12 +252,12 @@ final class BatchProcessor {
 
   /** Applies or dead-letters one record. Returns false if it is postponed instead. */
   private boolean processOne(Begun begun, Received record, Counting counting) {
-    begun.batch.awaitRelease();
+    begun.batch().awaitRelease();
     stop.check();
     // With a transaction per record, being the last one of a batch says nothing about a crash.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
-            && begun.previous.stream().anyMatch(row -> row.isOnly(record));
+            && begun.previous().stream().anyMatch(row -> row.isOnly(record));
     return settle(
         begun,
         record,
@@ -339,14 +273,14 @@ final class BatchProcessor {
       @Nullable HandlerFailure earlier,
       Counting counting,
       Map<TopicPartition, Long> ends) {
-    begun.batch.awaitRelease();
+    begun.batch().awaitRelease();
     try {
-      processor.process(record, earlier, counting, begun.parked, finish(begun.batch, ends));
+      processor.process(record, earlier, counting, begun.parked(), finish(begun.batch(), ends));
     } catch (Pauses.Postponed postponed) {
       cancel(ends.keySet());
       return false;
     }
-    begun.batch.finished(ends);
+    begun.batch().finished(ends);
     return true;
   }
 

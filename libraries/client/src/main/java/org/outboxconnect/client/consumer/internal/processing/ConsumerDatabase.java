@@ -57,6 +57,8 @@ final class ConsumerDatabase {
   /** What a transaction does. */
   enum Purpose {
     BOOKKEEPING,
+    /** Bookkeeping in the database that a context has selected, which may have been removed. */
+    TENANT_BOOKKEEPING,
     /** It calls the handler, and is retried as it is after a conflict. */
     HANDLER,
     /** It calls the handler for several records, which are separated after a conflict. */
@@ -118,25 +120,39 @@ final class ConsumerDatabase {
   }
 
   /** Commits the consumer's own bookkeeping. */
-  @SuppressWarnings("try") // the scope is only closed
   <T> T query(Query<T> work) {
+    return query(work, Purpose.BOOKKEEPING);
+  }
+
+  @SuppressWarnings("try") // the scope is only closed
+  private <T> T query(Query<T> work, Purpose purpose) {
     try (Scope includingCommit = JavaAgent.untraced()) {
-      return retrying(connection -> work.on(tables.on(connection)), Purpose.BOOKKEEPING);
+      return retrying(connection -> work.on(tables.on(connection)), purpose);
     } catch (HandlerFailure impossible) {
       throw new IllegalStateException(impossible);
     }
   }
 
   void execute(Write write) {
+    execute(write, Purpose.BOOKKEEPING);
+  }
+
+  /** Like {@link #execute(Write)}, but does not wait for a database that no longer exists. */
+  void executeInContext(Write write) {
+    execute(write, Purpose.TENANT_BOOKKEEPING);
+  }
+
+  private void execute(Write write, Purpose purpose) {
     query(
         bound -> {
           write.on(bound);
           return true;
-        });
+        },
+        purpose);
   }
 
   private <T> T retrying(TransactionRunner.Work<T> work, Purpose purpose) throws HandlerFailure {
-    boolean callsHandler = purpose != Purpose.BOOKKEEPING;
+    boolean callsHandler = purpose == Purpose.HANDLER || purpose == Purpose.DIVISIBLE_HANDLER;
     RetryPolicy.FailureCounts counts = RetryPolicy.FailureCounts.NONE;
     while (true) {
       try {
@@ -157,7 +173,7 @@ final class ConsumerDatabase {
         if (failure instanceof StoredPayloads.Outage outage) {
           awaitStore(outage, counts.total());
         } else if (RetryPolicy.isTransient(failure, counts)
-            && !(callsHandler && isRemovedTenant(failure))) {
+            && !(purpose != Purpose.BOOKKEEPING && isRemovedTenant(failure))) {
           backOff(reason, counts.total());
           if (purpose == Purpose.DIVISIBLE_HANDLER && SqlStates.isConflict(failure)) {
             throw new Regroup.Conflicted();

@@ -90,12 +90,15 @@ final class HandlerClock {
       running.warnings++;
       LOG.log(
           Level.WARNING,
-          "The handler of inbox consumer [%s] has been running for %d s on %s%s, and all of its other records wait. [Hint: give its calls a timeout, or set one on the consumer]"
+          "The handler of inbox consumer [%s] has been running for %d s on %s%s, and %s. [Hint: give its calls a timeout, or set one on the consumer]"
               .formatted(
                   settings.name(),
                   elapsed.toSeconds(),
                   running.first.position(),
-                  Failures.trace(running.first)),
+                  Failures.trace(running.first),
+                  settings.parallelKeys() > 0
+                      ? "its key waits too"
+                      : "all of its other records wait"),
           new HandlerTimeoutException(elapsed, running.thread));
     }
     Duration timeout = settings.failures().timeout();

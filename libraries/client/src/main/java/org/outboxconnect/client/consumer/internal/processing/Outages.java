@@ -71,11 +71,12 @@ final class Outages {
     int failures = earlier.failures + 1;
     outages.put(record.partition(), new Outage(earlier.since, failures, earlier.logEnd));
     String line =
-        "%s has waited for a dependency for %d of at most %d s, and its partition is paused: %s%s"
+        "%s has waited for a dependency for %d of at most %d s, and %s: %s%s"
             .formatted(
                 record.position(),
                 Duration.ofNanos(now - earlier.since).toSeconds(),
                 settings.failures().maxWait().toSeconds(),
+                settings.parallelKeys() > 0 ? "its key waits too" : "its partition is paused",
                 Failures.locate(failure.reason()),
                 Failures.trace(record));
     if (failures == 1) {
@@ -107,6 +108,10 @@ final class Outages {
         waitedTo.put(record.partition(), ended.logEnd);
       }
     }
+  }
+
+  Set<TopicPartition> partitions() {
+    return Set.copyOf(outages.keySet());
   }
 
   Set<String> waiting() {

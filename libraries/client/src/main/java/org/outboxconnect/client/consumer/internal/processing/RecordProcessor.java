@@ -81,6 +81,9 @@ final class RecordProcessor {
       Counting first,
       ParkedRecords parked,
       ConsumerDatabase.Write finish) {
+    if (earlier != null && record instanceof Received.WithMessage failed) {
+      postponeIfWaiting(failed, earlier);
+    }
     RetryPolicy.Decision decision =
         earlier == null || !(record instanceof Received.WithMessage failed)
             ? policy.decide(record, parked, RetryState.UNTRIED)
@@ -135,10 +138,14 @@ final class RecordProcessor {
     try {
       transactions.apply(List.of(record), RecordTransactions.Guard.NONE, finish);
     } catch (HandlerFailure failure) {
-      if (mustWait(record, failure)) {
-        throw pauses.postpone(record, outages.record(record, failure), false);
-      }
+      postponeIfWaiting(record, failure);
       throw failure;
+    }
+  }
+
+  private void postponeIfWaiting(Received.WithMessage record, HandlerFailure failure) {
+    if (mustWait(record, failure)) {
+      throw pauses.postpone(record, outages.record(record, failure), false);
     }
   }
 
@@ -217,7 +224,7 @@ final class RecordProcessor {
    */
   private void deadLetter(
       List<DeadLetter> letters, @Nullable Throwable failure, ConsumerDatabase.Write makeDurable) {
-    topic.send(letters);
+    topic.send(letters, stop);
     database.execute(
         tables -> {
           tables.parked().insert(letters);

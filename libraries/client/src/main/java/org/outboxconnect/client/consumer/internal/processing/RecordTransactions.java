@@ -61,6 +61,17 @@ final class RecordTransactions {
   }
 
   /**
+   * Applies a record without advancing {@code inbox_progress}, because earlier records of its
+   * partition may be unfinished.
+   *
+   * @param check ends the transaction, unless a context has selected another database
+   */
+  Applied applyAhead(Received.WithMessage record, Guard guard, ConsumerDatabase.Write check)
+      throws HandlerFailure {
+    return commit(List.of(record), guard, check, null);
+  }
+
+  /**
    * Commits the records, and reports them to the application's listener.
    *
    * @param inside ends the transaction, if that is in the consumer's own database

@@ -14,7 +14,8 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
  * Redrives the dead letters that an operator has requested, and all of them on a schedule. It runs
- * on the worker between batches, so the handler is never called concurrently.
+ * on the worker between batches, or with parallel keys in a turn. Only {@link #isDue} is
+ * thread-safe.
  */
 final class RequestedRetries {
 
@@ -24,7 +25,7 @@ final class RequestedRetries {
   private final Settings settings;
   private final ConsumerDatabase database;
   private final Stop stop;
-  private long dueAt = System.nanoTime();
+  private volatile long dueAt = System.nanoTime();
   private long scheduledAt = System.nanoTime();
 
   RequestedRetries(Settings settings, ConsumerDatabase database, Stop stop) {
@@ -33,14 +34,13 @@ final class RequestedRetries {
     this.stop = stop;
   }
 
-  /** Serves the requests for the partitions that were assigned when the batch began. */
-  void runIfDue(Batch batch) {
-    if (System.nanoTime() - dueAt < 0) {
-      return;
-    }
-    batch.awaitRelease();
+  boolean isDue() {
+    return System.nanoTime() - dueAt >= 0;
+  }
+
+  /** Serves the requests for these partitions. */
+  void run(Set<TopicPartition> partitions) {
     stop.check();
-    Set<TopicPartition> partitions = batch.assignedRanges().keySet();
     Duration interval = settings.failures().redriveInterval();
     boolean isScheduled = interval != null && System.nanoTime() - scheduledAt >= interval.toNanos();
     try {

@@ -2,10 +2,12 @@ package org.outboxconnect.client.consumer.internal.processing;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Settings;
@@ -14,48 +16,70 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 
 /**
- * The thread that uses the database and calls the handler, one batch at a time. The polling thread
- * calls these methods.
+ * The thread that uses the database and processes one batch at a time. It calls the handler itself,
+ * unless keys run in parallel. The polling thread calls these methods.
  */
 public final class Worker implements AutoCloseable {
 
   private final Stop stop = new Stop();
   private final DeadLetterTopic deadLetters;
+
   private final ConsumerDatabase database;
-  private final Outages outages;
-  private final Pauses pauses;
-  private final BatchProcessor processor;
+  private final Shared shared;
+  private final Processor processor;
   private final ExecutorService executor;
   private volatile @Nullable Thread thread;
 
   /** Creates the worker. Its thread starts with the first batch. */
   public Worker(Settings settings) {
-    deadLetters = new DeadLetterTopic(settings, stop);
-    Shared shared = new Shared(settings);
+    shared = new Shared(settings);
+    deadLetters = new DeadLetterTopic(settings);
     database = new ConsumerDatabase(shared, stop);
-    outages = shared.outages();
-    pauses = shared.pauses();
-    processor = new BatchProcessor(shared, database, deadLetters, stop);
+    processor =
+        settings.parallelKeys() > 0
+            ? new ParallelProcessor(shared, database, deadLetters)
+            : new BatchProcessor(shared, database, deadLetters, stop);
     executor = Executors.newSingleThreadExecutor(task -> newThread(settings.name(), task));
   }
 
   private Thread newThread(String name, Runnable task) {
-    Thread created = new Thread(task, "inbox-" + name);
-    created.setDaemon(true); // a handler that hangs must not keep the JVM alive
+    Thread created = daemon(task, name);
     thread = created;
+    return created;
+  }
+
+  /** Creates a daemon thread, because a handler that hangs must not keep the JVM alive. */
+  static Thread daemon(Runnable task, String name) {
+    Thread created = new Thread(task, "inbox-" + name);
+    created.setDaemon(true);
     return created;
   }
 
   /** Starts a batch. The previous one must have ended. */
   public void start(Batch batch) {
     stop.reset();
-    executor.execute(() -> process(batch));
+    executor.execute(() -> run(batch, () -> processor.process(batch)));
   }
 
-  private void process(Batch batch) {
+  /**
+   * Starts no more records of these partitions. If records of earlier batches can still be running,
+   * it returns a batch that ends after them, and that has the final offsets.
+   */
+  public Optional<Batch> handOver(Collection<TopicPartition> partitions) {
+    Set<TopicPartition> leaving = Set.copyOf(partitions);
+    if (!processor.drain(leaving)) {
+      return Optional.empty();
+    }
+    stop.request(); // so that no transaction is retried
+    Batch last = Batch.empty();
+    executor.execute(() -> run(last, () -> processor.handOver(last, leaving)));
+    return Optional.of(last);
+  }
+
+  private static void run(Batch batch, Runnable work) {
     Throwable reason = null;
     try {
-      processor.process(batch);
+      work.run();
     } catch (Stopped e) {
       // The batch knows what is finished; the rest is polled again.
     } catch (Throwable failure) {
@@ -70,58 +94,93 @@ public final class Worker implements AutoCloseable {
     stop.request();
   }
 
-  /** Cancels the handler's statement and interrupts its thread. */
+  /** Cancels the statements of the handler's calls, and interrupts their threads. */
   public void interrupt() {
-    database.cancel(); // first, or it could hit the cleanup that follows the interrupt
-    Thread busy = thread;
-    if (busy != null) {
-      busy.interrupt();
+    // Cancel first, or the cancellation could hit the cleanup that follows the interrupt.
+    databases().forEach(ConsumerDatabase::cancel);
+    boolean isAnyLaneBusy = false;
+    for (Lane lane : processor.lanes()) {
+      isAnyLaneBusy |= interrupt(lane.thread);
+    }
+    if (!isAnyLaneBusy) { // otherwise it only waits for the lanes, and then reports their offsets
+      interrupt(thread);
     }
   }
 
-  /** Aborts the connection of the open transaction. */
+  private static boolean interrupt(@Nullable Thread busy) {
+    if (busy != null) {
+      busy.interrupt();
+    }
+    return busy != null;
+  }
+
+  /** Aborts the connections of the open transactions. */
   public void abort() {
-    database.abort();
+    databases().forEach(ConsumerDatabase::abort);
   }
 
-  /** Reports a handler that is slow, and ends one that has timed out. */
+  /** Reports a handler that is slow, ends one that has timed out, and starts due retries. */
   public void watch() {
-    database.clock().watch(database::cancel, database::abort);
+    databases().forEach(each -> each.clock().watch(each::cancel, each::abort));
+    processor.resume();
   }
 
-  /** How long the handler's current call has run. Any thread may call this. */
+  /** How long the handler's longest current call has run. Any thread may call this. */
   public Duration handlerTime() {
-    return database.clock().elapsed();
+    return databases().map(each -> each.clock().elapsed()).max(Duration::compareTo).orElseThrow();
   }
 
-  /** How long a partition has to stay paused before a retry; zero if it may be read. */
+  private Stream<ConsumerDatabase> databases() {
+    return Stream.concat(
+        Stream.of(database), processor.lanes().stream().map(lane -> lane.database));
+  }
+
+  /** How long a partition has to stay paused; zero if it may be read. */
   public Duration pauseOf(TopicPartition partition) {
-    return pauses.remaining(partition);
+    return processor.pauseOf(partition);
+  }
+
+  /** Whether to start a batch even if there are no records. */
+  public boolean wantsBatch() {
+    return processor.wantsBatch();
+  }
+
+  /** How long a poll may take, if the worker has records of earlier batches. */
+  public Optional<Duration> patience() {
+    return processor.patience();
   }
 
   /** Supplies the end of a partition's log, which shows the records that an outage has delayed. */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
-    outages.noteLogEnd(partition, end);
+    shared.outages().noteLogEnd(partition, end);
+  }
+
+  /** The partitions for which {@link #noteLogEnd} has an effect. */
+  public Set<TopicPartition> partitionsWithOutage() {
+    return shared.outages().partitions();
   }
 
   /** The partitions that wait for a dependency. Any thread may call this. */
   public Set<String> waitingPartitions() {
-    return outages.waiting();
+    return shared.outages().waiting();
   }
 
-  /** Forgets the outages and pauses of partitions that are revoked or rewound. */
+  /** Forgets the records, outages and pauses of partitions that are revoked or rewound. */
   public void forget(Collection<TopicPartition> partitions) {
-    outages.forget(partitions);
-    pauses.forget(partitions);
+    processor.forget(partitions);
+    shared.outages().forget(partitions);
+    shared.pauses().forget(partitions);
   }
 
-  /** Whether the caller is the handler's thread. */
+  /** Whether the caller is one of the handler's threads. */
   public boolean isCurrentThread() {
-    return Thread.currentThread() == thread;
+    Thread current = Thread.currentThread();
+    return current == thread || processor.lanes().stream().anyMatch(lane -> current == lane.thread);
   }
 
   @Override
   public void close() {
+    processor.close();
     executor.shutdown();
     deadLetters.close();
   }

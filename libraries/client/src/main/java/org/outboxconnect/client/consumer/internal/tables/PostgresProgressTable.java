@@ -10,7 +10,7 @@ import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
-import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.internal.PostgresBackend;
 
 /** {@link ProgressTable} on PostgreSQL. */
@@ -65,6 +65,16 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
       WHERE known.consumer = ? AND known.run BETWEEN ?::uuid AND ?::uuid
         AND known.topic = begun.topic AND known.partition = begun.partition""";
 
+  private static final String MARK =
+      """
+      UPDATE inbox_progress AS known
+      SET started_to = greatest(known.finished_to, marked.started_to), run = ?::uuid, started_at = now()
+      FROM unnest(?::text[], ?::int4[], ?::int8[]) AS marked (topic, partition, started_to)
+      WHERE known.consumer = ? AND known.topic = marked.topic AND known.partition = marked.partition""";
+
+  private static final String AT_CHECKPOINT =
+      "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND finished_to >= ?";
+
   private static final String REACHED =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
 
@@ -107,8 +117,23 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
             PostgresSql.Column.of("int8", ends.values(), end -> end),
             PostgresSql.Column.of("int8", ends.keySet(), checkpoint::applyAsLong));
     if (sql.query(FINISH, row -> true, columns, rows.consumer()).size() < ends.size()) {
-      throw new Stopped();
+      throw new Restored();
     }
+  }
+
+  @Override
+  public boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException {
+    return sql.exists(AT_CHECKPOINT, rows.key(partition), checkpoint);
+  }
+
+  @Override
+  public void mark(Map<TopicPartition, Long> ends) throws SQLException {
+    sql.update(
+        MARK,
+        new UUID(rows.run(), 0),
+        PostgresSql.partitions(ends.keySet()),
+        PostgresSql.Column.of("int8", ends.values(), end -> end),
+        rows.consumer());
   }
 
   @Override

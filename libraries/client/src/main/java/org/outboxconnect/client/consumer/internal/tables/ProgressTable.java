@@ -11,7 +11,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
-import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.Restored;
 
 /** Table {@code inbox_progress}: the last batch of each partition, and whether it finished. */
 public interface ProgressTable {
@@ -66,11 +66,17 @@ public interface ProgressTable {
   /**
    * Advances the partitions in the transaction that settles their records, and makes it durable.
    *
-   * @throws Stopped if a row is missing or below its checkpoint: the database has lost transactions
-   *     since the batch began, and the next batch determines where to resume
+   * @throws Restored if a row is missing or below its checkpoint: the database has lost
+   *     transactions since the batch began, and the next batch determines where to resume
    */
   void finish(Map<TopicPartition, Long> ends, ToLongFunction<TopicPartition> checkpoint)
       throws SQLException;
+
+  /** Whether the partition's row is at or beyond the checkpoint. It does not lock the row. */
+  boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException;
+
+  /** Marks the records from {@code finished_to} up to these offsets as in flight in this run. */
+  void mark(Map<TopicPartition, Long> ends) throws SQLException;
 
   /** Whether a partition with this number has reached the checkpoint under another topic name. */
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;

@@ -16,7 +16,7 @@ import java.util.function.ToLongFunction;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
-import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
@@ -128,8 +128,28 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
                   "SELECT run FROM %s%s %s".formatted(table(), where, sql.dialect().forUpdate()),
                   rows.key(partition))
               .isEmpty()) {
-        throw new Stopped();
+        throw new Restored();
       }
+    }
+  }
+
+  @Override
+  public boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException {
+    return sql.number(
+            "SELECT run FROM " + table() + PARTITION + " AND finished_to >= ?",
+            rows.key(partition),
+            checkpoint)
+        .isPresent();
+  }
+
+  @Override
+  public void mark(Map<TopicPartition, Long> ends) throws SQLException {
+    for (TopicPartition partition : sorted(ends.keySet())) {
+      sql.update(
+          "UPDATE %1$s SET started_to = CASE WHEN finished_to < %2$s THEN %2$s ELSE finished_to END, run = ?, fingerprint = 0%3$s"
+              .formatted(table(), ends.get(partition), PARTITION),
+          rows.run(),
+          rows.key(partition));
     }
   }
 

@@ -1,0 +1,346 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Entry;
+
+/**
+ * Decides which record may run, and which offset may be committed, when keys run in parallel. It
+ * has no threads, clock or I/O, so that a simulation can test it. Not thread-safe.
+ *
+ * <p>A record runs in one of two ways:
+ *
+ * <ul>
+ *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Its transaction
+ *       writes only its inbox row. A failure blocks its key, and is not counted.
+ *   <li>In a <em>turn</em>, once {@code inbox_progress} has passed all earlier records of its
+ *       partition. A turn counts attempts, can make a dead letter, and advances {@code
+ *       inbox_progress}. Only one turn runs at a time.
+ * </ul>
+ *
+ * @param <R> the records, which it does not look into
+ */
+final class KeyScheduler<R> {
+
+  /** A partition with this many ready records for each thread needs no more for now. */
+  private static final int READY_PER_THREAD = 4;
+
+  /** How much a consumer reads ahead. Each assigned partition gets an equal share. */
+  record Limit(int records, long bytes) {}
+
+  /**
+   * A record that was polled.
+   *
+   * @param needsTurn whether it is unreadable or a dead letter, or its key has a dead letter
+   */
+  record Arrival<R>(long offset, @Nullable String key, long bytes, boolean needsTurn, R record) {}
+
+  enum Mode {
+    AHEAD,
+    TURN,
+    /** The turn of a record that was in flight during a crash. Nothing runs beside it. */
+    TURN_ALONE
+  }
+
+  /** How a record has finished that ran ahead. */
+  enum Outcome {
+    APPLIED,
+    DUPLICATE,
+    /** The filter has rejected it, so it has no inbox row. */
+    FILTERED
+  }
+
+  /**
+   * A record that may run now. Its transaction may only commit an effect if the database still has
+   * the checkpoint and the inbox rows of the predecessors; otherwise a restore has undone them.
+   */
+  record Task<R>(
+      PartitionWindow<R> window, Entry<R> entry, Mode mode, long checkpoint, List<R> predecessors) {
+
+    TopicPartition partition() {
+      return window.partition;
+    }
+
+    R record() {
+      return entry.record;
+    }
+  }
+
+  /**
+   * Finished records that {@code inbox_progress} may pass, if the database still has the checkpoint
+   * and the inbox rows of {@code rows}.
+   */
+  record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
+
+    TopicPartition partition() {
+      return window.partition;
+    }
+  }
+
+  /**
+   * Where a partition stands.
+   *
+   * @param committable the offset that may be committed
+   * @param position the next offset to read
+   * @param interruptedTo the end of the offsets that were in flight during a crash, or 0
+   * @param countedTo up to where the next owner has to count attempts before they run, or 0
+   */
+  record Standing(
+      long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
+
+  private final int threads;
+  private final Limit limit;
+
+  /** The partition that has last started a record comes last, so that all get their share. */
+  private final Map<TopicPartition, PartitionWindow<R>> windows = new LinkedHashMap<>();
+
+  private final Set<TopicPartition> draining = new HashSet<>();
+  private int assigned = 1;
+  private int running;
+  private boolean isTurnTaken;
+  private boolean isTurnAlone;
+
+  KeyScheduler(int threads, Limit limit) {
+    this.threads = threads;
+    this.limit = limit;
+  }
+
+  /** Begins a partition at an offset, after the database has confirmed its checkpoint. */
+  void open(TopicPartition partition, long position, long checkpoint, Range interrupted) {
+    windows.put(partition, new PartitionWindow<>(partition, position, checkpoint, interrupted));
+  }
+
+  /** Starts no more records of these partitions, until they are revoked. */
+  void drain(Collection<TopicPartition> partitions) {
+    draining.addAll(partitions);
+  }
+
+  boolean isDraining(Collection<TopicPartition> partitions) {
+    return partitions.stream().anyMatch(draining::contains);
+  }
+
+  /** Drops the records of these partitions. The results of those that still run change nothing. */
+  void close(Collection<TopicPartition> partitions) {
+    windows.keySet().removeAll(partitions);
+  }
+
+  /** Like {@link #close}, and lets the partitions run again if they return. */
+  void revoke(Collection<TopicPartition> partitions) {
+    close(partitions);
+    draining.removeAll(partitions);
+  }
+
+  /** Where each open partition stands. */
+  Map<TopicPartition, Standing> standings() {
+    Map<TopicPartition, Standing> standings = new HashMap<>();
+    windows.forEach(
+        (partition, window) ->
+            standings.put(
+                partition,
+                new Standing(
+                    window.committable(),
+                    window.checkpoint(),
+                    window.position(),
+                    window.interruptedTo(),
+                    window.countedTo())));
+    return standings;
+  }
+
+  /**
+   * Whether a partition should be read. It stays paused until a tenth of its share is free, because
+   * each poll that does not fit has to be fetched again.
+   */
+  boolean wantsRecords(TopicPartition partition) {
+    PartitionWindow<R> window = windows.get(partition);
+    return window == null
+        || (isBelow(window, 0.9)
+            && window.readyCount() < READY_PER_THREAD * threads
+            && !window.isBehindInterrupted(window.position()));
+  }
+
+  private boolean isBelow(PartitionWindow<R> window, double partOfShare) {
+    return window.size() < partOfShare * limit.records / assigned
+        && window.bytes() < partOfShare * limit.bytes / assigned;
+  }
+
+  /** Call it before the dead letters of a poll are looked up, and {@link #add} afterwards. */
+  void beginLookup(int assignedPartitions) {
+    assigned = Math.max(1, assignedPartitions);
+    windows.values().forEach(PartitionWindow::beginLookup);
+  }
+
+  /**
+   * Adds as many of an open partition's records as fit, and returns the next offset to read.
+   *
+   * @param position the consumer's position after these records
+   */
+  long add(TopicPartition partition, List<Arrival<R>> arrivals, long position) {
+    PartitionWindow<R> window = requireNonNull(windows.get(partition));
+    for (Arrival<R> arrival : arrivals) {
+      if (!isBelow(window, 1) || window.isBehindInterrupted(arrival.offset)) {
+        window.readTo(arrival.offset);
+        return arrival.offset;
+      }
+      window.add(arrival);
+    }
+    window.readTo(position);
+    return position;
+  }
+
+  /** Starts the next record, if one may run at this time. */
+  Optional<Task<R>> next(long now) {
+    if (running >= threads || isTurnAlone) {
+      return Optional.empty();
+    }
+    for (PartitionWindow<R> window : windows.values()) {
+      Entry<R> lowest =
+          isTurnTaken || draining.contains(window.partition) ? null : window.dueTurn(now);
+      if (lowest == null) {
+        continue;
+      }
+      boolean isAlone = window.wasInterrupted(lowest);
+      if (isAlone && running > 0) {
+        return Optional.empty(); // starting others would make it wait for ever
+      }
+      isTurnTaken = true;
+      isTurnAlone = isAlone;
+      window.startTurn(lowest);
+      return started(window, lowest, isAlone ? Mode.TURN_ALONE : Mode.TURN);
+    }
+    for (PartitionWindow<R> window : windows.values()) {
+      Entry<R> entry = draining.contains(window.partition) ? null : window.startReady();
+      if (entry != null) {
+        return started(window, entry, Mode.AHEAD);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<Task<R>> started(PartitionWindow<R> window, Entry<R> entry, Mode mode) {
+    running++;
+    windows.remove(window.partition);
+    windows.put(window.partition, window);
+    return Optional.of(
+        new Task<>(window, entry, mode, window.checkpoint(), window.predecessorsOf(entry)));
+  }
+
+  /**
+   * Takes the turn for a redrive, if it is free. No record becomes a dead letter meanwhile, or a
+   * busy key would get new ones as fast as the redrive applies the old ones.
+   */
+  boolean startRedrive() {
+    if (isTurnTaken || running >= threads) {
+      return false;
+    }
+    isTurnTaken = true;
+    running++;
+    return true;
+  }
+
+  void endRedrive() {
+    release(Mode.TURN);
+  }
+
+  /** Whether a running record is the lowest unfinished one of a partition that is still open. */
+  boolean isLowestUnfinished(Task<R> task) {
+    return task.window.equals(windows.get(task.partition()))
+        && task.window.isLowestUnfinished(task.entry);
+  }
+
+  /** Ends a task that ran ahead, and has committed. */
+  void finished(Task<R> task, Outcome outcome) {
+    release(task.mode);
+    task.window.finish(task.entry, outcome);
+  }
+
+  /** Ends a task that ran ahead, and has failed. Its key waits for the record's turn. */
+  void failed(Task<R> task) {
+    release(task.mode);
+    task.window.block(task.entry);
+  }
+
+  /**
+   * Ends a turn that has applied or dead-lettered its record.
+   *
+   * @param holdsKey whether the record is a dead letter for which the later ones of its key wait
+   */
+  void settled(Task<R> task, boolean holdsKey) {
+    release(task.mode);
+    task.window.finishTurn(task.entry, holdsKey);
+  }
+
+  /** Ends a turn whose record has to be retried at a later time. */
+  void postponed(Task<R> task, long dueAt, boolean hasAttempts) {
+    release(task.mode);
+    task.window.postpone(task.entry, dueAt, hasAttempts);
+  }
+
+  /** Ends a task that has neither finished nor failed, so that it can run again. */
+  void abandoned(Task<R> task) {
+    release(task.mode);
+    if (task.mode == Mode.AHEAD) {
+      task.window.requeue(task.entry);
+    } else {
+      task.window.block(task.entry);
+    }
+  }
+
+  private void release(Mode mode) {
+    running--;
+    if (mode != Mode.AHEAD) {
+      isTurnTaken = false;
+      isTurnAlone = false;
+    }
+  }
+
+  /** What {@code inbox_progress} may pass now. Only one such list may be in progress. */
+  List<Pass<R>> passes() {
+    List<Pass<R>> passes = new ArrayList<>();
+    for (PartitionWindow<R> window : windows.values()) {
+      if (window.passable() > 0) {
+        passes.add(
+            new Pass<>(
+                window,
+                window.passable(),
+                window.passableTo(),
+                window.checkpoint(),
+                window.passableRows()));
+      }
+    }
+    return passes;
+  }
+
+  /** Notes that {@code inbox_progress} has durably passed these records. */
+  void passed(Pass<R> pass) {
+    pass.window.pass(pass.count);
+  }
+
+  /** Whether a partition can only continue after a pass. */
+  boolean waitsForPass() {
+    return windows.values().stream().anyMatch(PartitionWindow::waitsForPass);
+  }
+
+  boolean hasPasses() {
+    return windows.values().stream().anyMatch(window -> window.passable() > 0);
+  }
+
+  boolean hasRecords() {
+    return windows.values().stream().anyMatch(window -> window.size() > 0);
+  }
+
+  boolean isRunning() {
+    return running > 0;
+  }
+}

@@ -1,0 +1,116 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Restored;
+import org.outboxconnect.client.consumer.internal.Stop;
+import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
+import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
+import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
+import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
+
+/**
+ * What one thread needs to run the tasks of a {@link KeyScheduler}. It runs one task at a time.
+ * Other threads may use only {@link #stop}, {@link #database} and {@link #thread}.
+ */
+final class Lane {
+
+  final Stop stop = new Stop();
+  final ConsumerDatabase database;
+
+  /** The thread that runs its current task, or null. */
+  volatile @Nullable Thread thread;
+
+  private final Shared shared;
+  private final DeadLetterTopic topic;
+  private final RecordTransactions transactions;
+  private final RecordProcessor processor;
+  private final InboxRows rows;
+  private boolean hasCalledHandler;
+
+  /** Creates a lane. All lanes can share the topic, because only a turn writes to it. */
+  Lane(Shared shared, DeadLetterTopic topic) {
+    this.shared = shared;
+    this.topic = topic;
+    database = new ConsumerDatabase(shared, stop);
+    transactions = new RecordTransactions(shared, database, stop);
+    processor = new RecordProcessor(shared, database, transactions, topic, stop);
+    rows = new InboxRows(shared.settings(), database);
+  }
+
+  /**
+   * Applies a record while earlier ones of its partition may be unfinished.
+   *
+   * @throws Restored if the database has lost an earlier record of its key, or the checkpoint
+   */
+  KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
+    stop.check();
+    try {
+      return apply(task, task.predecessors());
+    } catch (Restored missing) {
+      if (shared.settings().context() == null || hasCalledHandler) {
+        throw missing;
+      }
+      // The same key can belong to several tenants, and each has the rows of its own records.
+      rows.requireInContexts(task.predecessors());
+      return apply(task, List.of());
+    }
+  }
+
+  private KeyScheduler.Outcome apply(Task<Pending> task, List<Pending> predecessors)
+      throws HandlerFailure {
+    hasCalledHandler = false;
+    RecordTransactions.Applied applied =
+        transactions.applyAhead(
+            task.record().readable(),
+            (connection, newRecords) -> {
+              rows.require(connection, predecessors);
+              hasCalledHandler = true;
+            },
+            tables -> {
+              if (hasCalledHandler
+                  && !tables.progress().hasReached(task.partition(), task.checkpoint())) {
+                throw new Restored();
+              }
+            });
+    task.record().isOfTenant = !applied.isInOwnDatabase();
+    if (applied.accepted().isEmpty()) {
+      return KeyScheduler.Outcome.FILTERED;
+    }
+    return applied.calls() > 0 ? KeyScheduler.Outcome.APPLIED : KeyScheduler.Outcome.DUPLICATE;
+  }
+
+  /**
+   * Applies or dead-letters a partition's lowest record, and advances {@code inbox_progress}.
+   * Returns whether the record is a dead letter.
+   *
+   * @throws Pauses.Postponed if it has to wait for a dependency or for its next attempt
+   */
+  boolean runTurn(Task<Pending> task) {
+    stop.check();
+    Pending pending = task.record();
+    Received record = pending.record;
+    Range range = new Range(record.raw().offset(), record.raw().offset() + 1);
+    ParkedRecords parked =
+        database.query(
+            tables -> tables.parked().find(List.of(record), Map.of(task.partition(), range)));
+    topic.send(parked.redelivered(), stop); // a row does not prove that the topic has the record
+    HandlerFailure earlier = pending.failure;
+    pending.failure = null;
+    boolean countsFirst =
+        earlier != null || pending.isRetry || task.mode() == KeyScheduler.Mode.TURN_ALONE;
+    processor.process(
+        record,
+        earlier,
+        countsFirst ? Counting.BEFORE_ATTEMPT : Counting.ON_FAILURE,
+        parked,
+        tables ->
+            tables
+                .progress()
+                .finish(Map.of(task.partition(), range.end()), any -> task.checkpoint()));
+    return parked.contains(record);
+  }
+}

@@ -1,0 +1,237 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.KeyPolicy;
+import org.outboxconnect.client.consumer.internal.Restored;
+import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
+import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
+
+/**
+ * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to it.
+ * Thread-safe: its lock guards the scheduler, and is never held during I/O.
+ */
+final class Lanes {
+
+  private final Shared shared;
+  private final KeyScheduler<Pending> scheduler;
+  private final ExecutorService threads;
+  private final List<Lane> all = new ArrayList<>();
+  private final Deque<Lane> idle = new ArrayDeque<>();
+
+  /** The partitions that each busy lane works for. */
+  private final Map<Lane, Set<TopicPartition>> busy = new HashMap<>();
+
+  private final long origin = System.nanoTime();
+  private final Lane redriveLane;
+  private final RequestedRetries retries;
+
+  /** The partitions whose dead letters are redriven as soon as the turn is free. */
+  private Set<TopicPartition> toRedrive = Set.of();
+
+  private boolean isRestored;
+  private boolean isClosed;
+  private @Nullable Throwable fatal;
+
+  Lanes(Shared shared, DeadLetterTopic topic, KeyScheduler.Limit limit) {
+    this.shared = shared;
+    int count = shared.settings().parallelKeys();
+    scheduler = new KeyScheduler<>(count, limit);
+    for (int i = 0; i < count; i++) {
+      idle.add(new Lane(shared, topic));
+    }
+    redriveLane = new Lane(shared, topic);
+    retries = new RequestedRetries(shared.settings(), redriveLane.database, redriveLane.stop);
+    all.addAll(idle);
+    all.add(redriveLane);
+    AtomicInteger number = new AtomicInteger();
+    threads =
+        Executors.newFixedThreadPool(
+            count,
+            task -> Worker.daemon(task, shared.settings().name() + "-" + number.incrementAndGet()));
+  }
+
+  List<Lane> all() {
+    return all;
+  }
+
+  /** Asks the scheduler a question. */
+  synchronized <T> T ask(Function<KeyScheduler<Pending>, T> question) {
+    return question.apply(scheduler);
+  }
+
+  /** Changes the scheduler, and starts what may run afterwards. */
+  synchronized void change(java.util.function.Consumer<KeyScheduler<Pending>> change) {
+    change.accept(scheduler);
+    dispatch();
+  }
+
+  /** Redrives the requested dead letters of these partitions, unless that has just been done. */
+  synchronized void redriveIfDue(Set<TopicPartition> partitions) {
+    if (retries.isDue() && !busy.containsKey(redriveLane)) {
+      toRedrive = partitions;
+      dispatch();
+    }
+  }
+
+  /** Asks the tasks of these partitions to end after their open transactions. */
+  synchronized void stop(Collection<TopicPartition> partitions) {
+    toRedrive = Set.of();
+    lanesOf(partitions).forEach(lane -> lane.stop.request());
+    notifyAll();
+  }
+
+  /** Waits until no task of these partitions runs, or until they are revoked. */
+  synchronized void awaitIdle(Collection<TopicPartition> partitions) {
+    try {
+      while (!isClosed && scheduler.isDraining(partitions) && !lanesOf(partitions).isEmpty()) {
+        wait();
+      }
+    } catch (InterruptedException e) {
+      // A shutdown interrupts the handlers too. The caller reports what has finished until now.
+    }
+  }
+
+  private List<Lane> lanesOf(Collection<TopicPartition> partitions) {
+    return busy.entrySet().stream()
+        .filter(each -> each.getValue().stream().anyMatch(partitions::contains))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Whether a task has found that the database has lost transactions. Nothing starts meanwhile. */
+  synchronized boolean isRestored() {
+    return isRestored;
+  }
+
+  synchronized void setRestored(boolean restored) {
+    isRestored = restored;
+  }
+
+  /** The failure after which the consumer cannot continue, or null. */
+  synchronized @Nullable Throwable fatal() {
+    return fatal;
+  }
+
+  synchronized void close() {
+    isClosed = true;
+    stop(busy.values().stream().flatMap(Set::stream).toList());
+    threads.shutdown();
+  }
+
+  /** Starts every task that may run now. */
+  synchronized void dispatch() {
+    if (isRestored || isClosed || fatal != null) {
+      return;
+    }
+    if (!toRedrive.isEmpty() && scheduler.startRedrive()) {
+      Set<TopicPartition> partitions = toRedrive;
+      toRedrive = Set.of();
+      start(redriveLane, partitions, () -> redrive(partitions), scheduler::endRedrive);
+    }
+    for (var next = scheduler.next(now()); next.isPresent(); next = scheduler.next(now())) {
+      Task<Pending> task = next.get();
+      Lane lane = idle.pop();
+      start(
+          lane,
+          Set.of(task.partition()),
+          () -> task.mode() == KeyScheduler.Mode.AHEAD ? runAhead(lane, task) : runTurn(lane, task),
+          () -> scheduler.abandoned(task));
+    }
+  }
+
+  /** The work of a task. It returns what has to be told to the scheduler, under the lock. */
+  @FunctionalInterface
+  private interface Work {
+    Runnable run();
+  }
+
+  private void start(Lane lane, Set<TopicPartition> partitions, Work work, Runnable abandon) {
+    lane.stop.reset();
+    busy.put(lane, partitions);
+    threads.execute(
+        () -> {
+          lane.thread = Thread.currentThread();
+          try {
+            end(lane, work.run(), null);
+          } catch (Throwable failure) {
+            end(lane, abandon, failure);
+          }
+        });
+  }
+
+  private synchronized void end(Lane lane, Runnable report, @Nullable Throwable failure) {
+    lane.thread = null;
+    busy.remove(lane);
+    if (!lane.equals(redriveLane)) {
+      idle.push(lane);
+    }
+    if (failure instanceof Restored) {
+      isRestored |= !lane.stop.isRequested(); // otherwise its partition is already read again
+    } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
+      fatal = failure;
+    }
+    report.run();
+    notifyAll();
+    dispatch();
+  }
+
+  private Runnable runAhead(Lane lane, Task<Pending> task) {
+    Pending pending = task.record();
+    try {
+      KeyScheduler.Outcome outcome = lane.runAhead(task);
+      return () -> {
+        // Only the lowest record can wait for a dependency, so only its success ends that wait.
+        if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
+          shared.outages().succeeded(List.of(pending.readable()));
+        }
+        scheduler.finished(task, outcome);
+      };
+    } catch (HandlerFailure failure) {
+      return () -> {
+        // A later record tries again in its turn, when the cause may have passed. A partly
+        // committed one must not, because that would repeat the committed part.
+        if (scheduler.isLowestUnfinished(task) || failure.isPartlyCommitted()) {
+          pending.failure = failure;
+        }
+        scheduler.failed(task);
+      };
+    }
+  }
+
+  private Runnable runTurn(Lane lane, Task<Pending> task) {
+    try {
+      boolean isDeadLetter = lane.runTurn(task);
+      boolean keysWait = shared.settings().keyPolicy() == KeyPolicy.WAIT;
+      return () ->
+          scheduler.settled(task, isDeadLetter && keysWait && task.record().record.key() != null);
+    } catch (Pauses.Postponed postponed) {
+      long dueAt = now() + shared.pauses().remaining(task.partition()).toNanos();
+      boolean hasAttempts = shared.pauses().hasAttempts(task.partition());
+      task.record().isRetry = true;
+      return () -> scheduler.postponed(task, dueAt, hasAttempts);
+    }
+  }
+
+  private Runnable redrive(Set<TopicPartition> partitions) {
+    retries.run(partitions);
+    return scheduler::endRedrive;
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+}

@@ -1,0 +1,342 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.InboxConsumerException;
+import org.outboxconnect.client.consumer.internal.Range;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Restored;
+import org.outboxconnect.client.consumer.internal.Settings;
+import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
+import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Arrival;
+import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Pass;
+import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Standing;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
+import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
+import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
+
+/**
+ * Processes the keys of each partition in parallel. A batch only passes its records to the {@link
+ * Lanes}, and advances {@code inbox_progress} over those of earlier batches that have finished.
+ */
+final class ParallelProcessor implements Processor {
+
+  static final KeyScheduler.Limit READ_AHEAD = new KeyScheduler.Limit(20_000, 32 << 20);
+
+  private static final Logger LOG = System.getLogger(ParallelProcessor.class.getName());
+  private static final Duration PASS_INTERVAL = Duration.ofMillis(100);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration POLL_WHILE_RUNNING = Duration.ofMillis(10);
+  private static final Duration POLL_WHILE_WAITING = Duration.ofMillis(50);
+
+  private final Settings settings;
+  private final ConsumerDatabase database;
+  private final InboxRows rows;
+  private final Lanes lanes;
+  private volatile long passDueAt = System.nanoTime();
+  private long checkDueAt = System.nanoTime();
+
+  /** What the last batch has reported, to notice when a turn has advanced a partition. */
+  private volatile Map<TopicPartition, Long> reported = Map.of();
+
+  ParallelProcessor(Shared shared, ConsumerDatabase database, DeadLetterTopic topic) {
+    this.settings = shared.settings();
+    this.database = database;
+    this.rows = new InboxRows(settings, database);
+    this.lanes = new Lanes(shared, topic, READ_AHEAD);
+  }
+
+  @Override
+  public void process(Batch batch) {
+    passDueAt = System.nanoTime() + PASS_INTERVAL.toNanos();
+    try {
+      requireNoFailure();
+      boolean hasPassed = pass(lanes.ask(KeyScheduler::passes));
+      if (!hasPassed || !batch.records().isEmpty() || System.nanoTime() - checkDueAt >= 0) {
+        checkDueAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
+        admit(batch);
+      }
+    } catch (Restored restored) {
+      readAgain(batch);
+    } finally {
+      report(batch, lanes.ask(KeyScheduler::standings));
+    }
+  }
+
+  private void requireNoFailure() {
+    Throwable fatal = lanes.fatal();
+    if (fatal instanceof Error error) {
+      throw error;
+    } else if (fatal != null) {
+      throw fatal instanceof RuntimeException unchecked
+          ? unchecked
+          : new IllegalStateException(fatal);
+    } else if (lanes.isRestored()) {
+      throw new Restored();
+    }
+  }
+
+  /**
+   * Advances {@code inbox_progress} over finished records, and returns whether there were any.
+   *
+   * @throws Restored if the database has lost one of them, or a checkpoint
+   */
+  private boolean pass(List<Pass<Pending>> passes) {
+    if (passes.isEmpty()) {
+      return false;
+    }
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    Map<TopicPartition, Long> checkpoints = new HashMap<>();
+    List<Pending> own = new ArrayList<>();
+    List<Pending> ofTenants = new ArrayList<>();
+    for (Pass<Pending> pass : passes) {
+      ends.put(pass.partition(), pass.end());
+      checkpoints.put(pass.partition(), pass.checkpoint());
+      pass.rows().forEach(record -> (record.isOfTenant ? ofTenants : own).add(record));
+    }
+    database.execute(
+        tables -> {
+          rows.require(tables.connection(), own);
+          tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
+        });
+    // A tenant's rows cannot be checked in that transaction. Checking them afterwards leaves no
+    // gap: a failover that undoes one later also undoes the new checkpoint, if they share a server.
+    rows.requireInContexts(ofTenants);
+    lanes.change(scheduler -> passes.forEach(scheduler::passed));
+    return true;
+  }
+
+  /** Checks the database, and passes the batch's records to the scheduler. */
+  private void admit(Batch batch) {
+    Set<TopicPartition> assigned = batch.assignedRanges().keySet();
+    lanes.change(scheduler -> scheduler.beginLookup(assigned.size()));
+    Map<TopicPartition, Standing> open = lanes.ask(KeyScheduler::standings);
+    report(batch, open);
+    batch.ranges().forEach((partition, range) -> requireContinuous(open.get(partition), range));
+    List<Received> records = batch.records().stream().map(settings.reader()::read).toList();
+    Begun begun = database.query(tables -> begin(tables, batch, records, open));
+    Map<TopicPartition, List<Arrival<Pending>>> arrivals =
+        records.stream()
+            .collect(
+                Collectors.groupingBy(
+                    Received::partition,
+                    Collectors.mapping(
+                        record -> arrivalOf(record, begun.parked()), Collectors.toList())));
+    lanes.change(
+        scheduler -> {
+          for (Progress row : begun.previous()) {
+            TopicPartition partition = row.partition();
+            List<Arrival<Pending>> own = arrivals.get(partition);
+            if (own == null || batch.isRevoked(partition)) {
+              continue;
+            }
+            if (!open.containsKey(partition)) {
+              scheduler.open(
+                  partition, own.get(0).offset(), batch.checkpoint(partition), interrupted(row));
+            }
+            batch.continueAt(partition, scheduler.add(partition, own, batch.position(partition)));
+          }
+        });
+    if (begun.anyParked()) {
+      lanes.redriveIfDue(assigned);
+    }
+  }
+
+  /** Starts over if the consumer has gone back, as it does when a broker has truncated its log. */
+  private static void requireContinuous(@Nullable Standing standing, Range polled) {
+    if (standing != null && polled.first() < standing.position()) {
+      throw new Restored();
+    }
+  }
+
+  /** Checks the checkpoints, and extends each partition's in-flight mark over the new records. */
+  private Begun begin(
+      Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
+      throws SQLException {
+    Map<TopicPartition, Range> ranges = batch.assignedRanges();
+    // The mark of an open partition is this run's own, and says nothing about a crash. That of a
+    // new one can begin far beyond the committed offset, because offsets are committed later.
+    ranges.replaceAll(
+        (partition, range) ->
+            open.containsKey(partition) || range.first() == range.end()
+                ? new Range(0, 0)
+                : new Range(range.first(), range.end() + READ_AHEAD.records()));
+    Begun begun = Begun.begin(settings, tables, batch, ranges, records);
+    Map<TopicPartition, Long> marks = new HashMap<>();
+    for (Progress row : begun.previous()) {
+      Range polled = batch.ranges().get(row.partition());
+      Standing standing = open.get(row.partition());
+      if (polled != null) {
+        long interruptedTo = standing == null ? interrupted(row).end() : standing.interruptedTo();
+        marks.put(row.partition(), Math.max(polled.end(), interruptedTo));
+      }
+    }
+    if (!marks.isEmpty()) {
+      tables.progress().mark(marks);
+    }
+    return begun;
+  }
+
+  private static Range interrupted(Progress row) {
+    return row.interrupted() ? row.unfinished() : PartitionWindow.NO_INTERRUPTION;
+  }
+
+  private static Arrival<Pending> arrivalOf(Received record, ParkedRecords parked) {
+    ConsumerRecord<byte[], byte[]> raw = record.raw();
+    long bytes =
+        (long) Math.max(0, raw.serializedKeySize()) + Math.max(0, raw.serializedValueSize());
+    for (Header header : raw.headers()) {
+      bytes += header.key().length() + (header.value() == null ? 0 : header.value().length);
+    }
+    boolean needsTurn =
+        record instanceof Received.Unreadable || parked.contains(record) || parked.blocks(record);
+    return new Arrival<>(raw.offset(), record.key(), bytes, needsTurn, new Pending(record));
+  }
+
+  private void report(Batch batch, Map<TopicPartition, Standing> standings) {
+    standings.forEach(
+        (partition, standing) ->
+            batch.report(partition, standing.committable(), standing.checkpoint()));
+    reported = committable(standings);
+  }
+
+  private static Map<TopicPartition, Long> committable(Map<TopicPartition, Standing> standings) {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    standings.forEach((partition, standing) -> offsets.put(partition, standing.committable()));
+    return offsets;
+  }
+
+  /**
+   * Drops all records, and reads them again from the offsets that may be committed. The next batch
+   * rewinds further if the database has lost a checkpoint too.
+   */
+  private void readAgain(Batch batch) {
+    lanes.setRestored(true);
+    Map<TopicPartition, Standing> standings = lanes.ask(KeyScheduler::standings);
+    lanes.stop(standings.keySet());
+    lanes.change(scheduler -> scheduler.close(standings.keySet()));
+    lanes.setRestored(false);
+    standings.forEach(
+        (partition, standing) -> {
+          Range polled = batch.ranges().get(partition);
+          long firstPolled = polled == null ? Long.MAX_VALUE : polled.first();
+          batch.continueAt(partition, Math.min(standing.committable(), firstPolled));
+        });
+    report(batch, standings);
+    if (!standings.isEmpty()) {
+      LOG.log(
+          Level.WARNING,
+          "Inbox consumer [{0}] reads the records after its committed offsets again, because it cannot confirm that all of them are still applied (restore or failover)",
+          settings.name());
+      unmark(standings);
+    }
+  }
+
+  /** Removes the in-flight marks, so that an orderly end does not look like a crash. */
+  private void unmark(Map<TopicPartition, Standing> standings) {
+    Map<TopicPartition, Long> counted = new HashMap<>();
+    standings.forEach(
+        (partition, standing) -> {
+          if (standing.countedTo() > 0) {
+            counted.put(partition, standing.countedTo());
+          }
+        });
+    database.execute(
+        tables -> {
+          tables.progress().cancel(standings.keySet());
+          if (!counted.isEmpty()) {
+            tables.progress().mark(counted);
+          }
+        });
+  }
+
+  @Override
+  public boolean drain(Collection<TopicPartition> partitions) {
+    lanes.change(scheduler -> scheduler.drain(partitions));
+    lanes.stop(partitions);
+    return !partitions.isEmpty();
+  }
+
+  @Override
+  public void handOver(Batch batch, Collection<TopicPartition> partitions) {
+    lanes.stop(partitions); // the previous batch can have started a redrive
+    lanes.awaitIdle(partitions);
+    try {
+      pass(
+          lanes.ask(KeyScheduler::passes).stream()
+              .filter(pass -> partitions.contains(pass.partition()))
+              .toList());
+    } catch (Restored restored) {
+      lanes.setRestored(true);
+    }
+    Map<TopicPartition, Standing> standings = lanes.ask(KeyScheduler::standings);
+    standings.keySet().retainAll(partitions);
+    report(batch, standings);
+    Throwable fatal = lanes.fatal();
+    boolean hasCrashed = fatal != null && !(fatal instanceof InboxConsumerException);
+    if (!standings.isEmpty() && !hasCrashed) {
+      unmark(standings);
+    }
+  }
+
+  @Override
+  public void forget(Collection<TopicPartition> partitions) {
+    lanes.change(scheduler -> scheduler.revoke(partitions));
+    lanes.stop(partitions);
+  }
+
+  @Override
+  public Duration pauseOf(TopicPartition partition) {
+    return lanes.ask(scheduler -> scheduler.wantsRecords(partition))
+        ? Duration.ZERO
+        : POLL_WHILE_WAITING;
+  }
+
+  @Override
+  public boolean wantsBatch() {
+    if (lanes.fatal() != null || lanes.isRestored() || lanes.ask(KeyScheduler::waitsForPass)) {
+      return true;
+    }
+    return System.nanoTime() - passDueAt >= 0
+        && lanes.ask(
+            scheduler ->
+                scheduler.hasPasses() || !committable(scheduler.standings()).equals(reported));
+  }
+
+  @Override
+  public Optional<Duration> patience() {
+    if (lanes.ask(scheduler -> scheduler.isRunning() || scheduler.hasPasses())) {
+      return Optional.of(POLL_WHILE_RUNNING);
+    }
+    return lanes.ask(KeyScheduler::hasRecords) ? Optional.of(POLL_WHILE_WAITING) : Optional.empty();
+  }
+
+  @Override
+  public void resume() {
+    lanes.dispatch();
+  }
+
+  @Override
+  public List<Lane> lanes() {
+    return lanes.all();
+  }
+
+  @Override
+  public void close() {
+    lanes.close();
+  }
+}

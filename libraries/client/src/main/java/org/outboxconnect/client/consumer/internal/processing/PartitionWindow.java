@@ -1,0 +1,322 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.consumer.internal.Range;
+
+/**
+ * The records of one partition that have been read, and that {@code inbox_progress} has not passed
+ * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. Not thread-safe.
+ *
+ * @param <R> the records, which it does not look into
+ */
+final class PartitionWindow<R> {
+
+  static final Range NO_INTERRUPTION = new Range(0, 0);
+
+  private enum State {
+    /** It may run as soon as the earlier records of its key have finished. */
+    QUEUED,
+    /** It may only run in a turn, as the partition's lowest record. */
+    NEEDS_TURN,
+    RUNNING,
+    FINISHED
+  }
+
+  /** A record in the window. */
+  static final class Entry<R> {
+    final long offset;
+    final R record;
+    private final @Nullable String key;
+    private final long bytes;
+    private State state;
+    private long dueAt = Long.MIN_VALUE;
+    private boolean hasAttempts;
+    private boolean hasRow;
+
+    private Entry(KeyScheduler.Arrival<R> arrival, State state) {
+      this.offset = arrival.offset();
+      this.record = arrival.record();
+      this.key = arrival.key();
+      this.bytes = arrival.bytes();
+      this.state = state;
+    }
+  }
+
+  /** The records of one key. */
+  private static final class Key<R> {
+    final Deque<Entry<R>> unfinished = new ArrayDeque<>();
+
+    /**
+     * The finished records whose inbox rows prove that no restore has undone the key's history in
+     * this window: the last one that was applied, and the duplicates after it. A duplicate proves
+     * nothing about earlier records, because its row can be older than theirs.
+     */
+    final Deque<R> predecessors = new ArrayDeque<>();
+  }
+
+  final TopicPartition partition;
+
+  /** The finished records below the lowest unfinished one. */
+  private final Deque<Entry<R>> finished = new ArrayDeque<>();
+
+  /** The lowest unfinished record, and all records after it. */
+  private final Deque<Entry<R>> rest = new ArrayDeque<>();
+
+  /** The queued records that are the first of their key. */
+  private final Queue<Entry<R>> ready =
+      new PriorityQueue<>(Comparator.comparingLong(e -> e.offset));
+
+  /** The records without a key share the key null. */
+  private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
+
+  /** The keys that got a dead letter which the current lookup in the database can have missed. */
+  private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
+
+  /** The offsets that were in flight during a crash. */
+  private Range interrupted;
+
+  private long checkpoint;
+  private long position;
+  private long bytes;
+
+  PartitionWindow(TopicPartition partition, long position, long checkpoint, Range interrupted) {
+    this.partition = partition;
+    this.position = position;
+    this.checkpoint = checkpoint;
+    this.interrupted = interrupted;
+  }
+
+  /** A value that {@code inbox_progress.finished_to} has durably reached. */
+  long checkpoint() {
+    return checkpoint;
+  }
+
+  /** The next offset to read. */
+  long position() {
+    return position;
+  }
+
+  /** The offset that may be committed: the lowest that {@code inbox_progress} has not passed. */
+  long committable() {
+    Entry<R> first = finished.isEmpty() ? rest.peekFirst() : finished.peekFirst();
+    return first == null ? position : first.offset;
+  }
+
+  int size() {
+    return finished.size() + rest.size();
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  int readyCount() {
+    return ready.size();
+  }
+
+  /** The end of the offsets that were in flight during a crash, or 0. */
+  long interruptedTo() {
+    return interrupted.end();
+  }
+
+  /**
+   * Whether a record has to stay unread until the interrupted ones have run. If it ran beside them,
+   * a second crash could blame the wrong record.
+   */
+  boolean isBehindInterrupted(long offset) {
+    return offset >= interrupted.end()
+        && !rest.isEmpty()
+        && rest.getFirst().offset < interrupted.end();
+  }
+
+  boolean wasInterrupted(Entry<R> entry) {
+    return interrupted.first() <= entry.offset && entry.offset < interrupted.end();
+  }
+
+  /**
+   * The offset up to which the next owner has to count attempts before they run, or 0. That covers
+   * the interrupted records, and a record between two attempts.
+   */
+  long countedTo() {
+    Entry<R> lowest = rest.peekFirst();
+    long interruptedTo =
+        (lowest == null ? position : lowest.offset) < interrupted.end() ? interrupted.end() : 0;
+    return lowest != null && lowest.hasAttempts
+        ? Math.max(interruptedTo, lowest.offset + 1)
+        : interruptedTo;
+  }
+
+  /** Notes that the dead letters of the next arrivals are about to be looked up. */
+  void beginLookup() {
+    newlyParkedKeys.clear();
+  }
+
+  void add(KeyScheduler.Arrival<R> arrival) {
+    Entry<R> entry = new Entry<>(arrival, State.QUEUED);
+    if (arrival.needsTurn() || wasInterrupted(entry) || newlyParkedKeys.contains(entry.key)) {
+      entry.state = State.NEEDS_TURN;
+    }
+    rest.add(entry);
+    bytes += entry.bytes;
+    Key<R> key = keys.computeIfAbsent(entry.key, first -> new Key<>());
+    key.unfinished.add(entry);
+    if (key.unfinished.size() == 1) {
+      offerFirst(key);
+    }
+  }
+
+  void readTo(long offset) {
+    position = offset;
+  }
+
+  /** Starts the lowest record that may run beside others. Returns null if there is none. */
+  @Nullable Entry<R> startReady() {
+    Entry<R> entry = ready.poll();
+    if (entry != null) {
+      entry.state = State.RUNNING;
+    }
+    return entry;
+  }
+
+  List<R> predecessorsOf(Entry<R> entry) {
+    return List.copyOf(keyOf(entry).predecessors);
+  }
+
+  /** The record whose turn is due, or null. {@code inbox_progress} has passed all before it. */
+  @Nullable Entry<R> dueTurn(long now) {
+    Entry<R> lowest = rest.peekFirst();
+    return finished.isEmpty()
+            && lowest != null
+            && lowest.state == State.NEEDS_TURN
+            && lowest.dueAt <= now
+        ? lowest
+        : null;
+  }
+
+  void startTurn(Entry<R> entry) {
+    entry.state = State.RUNNING;
+  }
+
+  boolean isLowestUnfinished(Entry<R> entry) {
+    return entry.equals(rest.peekFirst());
+  }
+
+  /** Notes that a record has finished outside a turn. */
+  void finish(Entry<R> entry, KeyScheduler.Outcome outcome) {
+    Key<R> key = keyOf(entry);
+    if (outcome == KeyScheduler.Outcome.APPLIED) {
+      key.predecessors.clear();
+    }
+    if (outcome != KeyScheduler.Outcome.FILTERED) {
+      entry.hasRow = true;
+      key.predecessors.add(entry.record);
+    }
+    finish(entry, key);
+  }
+
+  /**
+   * Notes that a turn has settled the lowest record, and has advanced {@code inbox_progress}.
+   *
+   * @param holdsKey whether it is a dead letter for which the later records of its key wait
+   */
+  void finishTurn(Entry<R> entry, boolean holdsKey) {
+    Key<R> key = keyOf(entry);
+    if (holdsKey) {
+      newlyParkedKeys.add(entry.key);
+      // Only the next one: if it becomes a dead letter too, it passes this on.
+      key.unfinished.stream().skip(1).findFirst().ifPresent(next -> next.state = State.NEEDS_TURN);
+    }
+    finish(entry, key);
+    pass(1);
+  }
+
+  private void finish(Entry<R> entry, Key<R> key) {
+    entry.state = State.FINISHED;
+    key.unfinished.removeFirst();
+    offerFirst(key);
+    while (!rest.isEmpty() && rest.getFirst().state == State.FINISHED) {
+      finished.add(rest.removeFirst());
+    }
+  }
+
+  /** Makes a record that has failed, and thus its key, wait for its turn. */
+  void block(Entry<R> entry) {
+    entry.state = State.NEEDS_TURN;
+  }
+
+  /** Makes the lowest record wait for its next turn. */
+  void postpone(Entry<R> entry, long dueAt, boolean hasAttempts) {
+    block(entry);
+    entry.dueAt = dueAt;
+    entry.hasAttempts |= hasAttempts;
+    if (entry.offset + 1 >= interrupted.end()) {
+      interrupted = NO_INTERRUPTION; // the last of them has failed without a crash
+    }
+  }
+
+  /** Undoes {@link #startReady}. */
+  void requeue(Entry<R> entry) {
+    entry.state = State.QUEUED;
+    ready.add(entry);
+  }
+
+  /** The number of finished records that {@code inbox_progress} may pass. */
+  int passable() {
+    return finished.size();
+  }
+
+  /** Whether nothing else happens in this partition until the finished records are passed. */
+  boolean waitsForPass() {
+    return !finished.isEmpty() && (rest.isEmpty() || rest.getFirst().state == State.NEEDS_TURN);
+  }
+
+  /** The offset after the last passable record. */
+  long passableTo() {
+    return finished.getLast().offset + 1;
+  }
+
+  /** The passable records that must have an inbox row. */
+  List<R> passableRows() {
+    return finished.stream().filter(entry -> entry.hasRow).map(entry -> entry.record).toList();
+  }
+
+  /** Removes the first finished records, which {@code inbox_progress} has passed. */
+  void pass(int count) {
+    for (int i = 0; i < count; i++) {
+      Entry<R> entry = finished.removeFirst();
+      checkpoint = entry.offset + 1;
+      bytes -= entry.bytes;
+      Key<R> key = keys.get(entry.key);
+      if (key != null && entry.record.equals(key.predecessors.peekFirst())) {
+        key.predecessors.removeFirst();
+      }
+      if (key != null && key.unfinished.isEmpty() && key.predecessors.isEmpty()) {
+        keys.remove(entry.key);
+      }
+    }
+  }
+
+  private void offerFirst(Key<R> key) {
+    Entry<R> first = key.unfinished.peekFirst();
+    if (first != null && first.state == State.QUEUED) {
+      ready.add(first);
+    }
+  }
+
+  private Key<R> keyOf(Entry<R> entry) {
+    return requireNonNull(keys.get(entry.key));
+  }
+}
