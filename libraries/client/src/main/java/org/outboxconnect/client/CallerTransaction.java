@@ -5,6 +5,9 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.jdbc.Call;
+import org.outboxconnect.client.internal.jdbc.Pgjdbc;
+import org.outboxconnect.client.internal.jdbc.TransactionStatus;
 import org.outboxconnect.contract.internal.Queries;
 
 /** Checks that the caller's connection and transaction are usable for a call. */

@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.event.EventFault;
+import org.outboxconnect.client.internal.event.HeadersJson;
+import org.outboxconnect.client.internal.tracing.TraceContext;
 import org.outboxconnect.contract.internal.Envelope;
 
 /** Holds validated events as the schema's write functions take them: one array per column. */

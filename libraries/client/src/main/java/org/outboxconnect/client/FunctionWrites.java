@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.outboxconnect.client.OutboxWriter.Command;
+import org.outboxconnect.client.internal.jdbc.Call;
+import org.outboxconnect.client.internal.jdbc.TextArrays;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /** Writes events by calling a write function of the full installation. */

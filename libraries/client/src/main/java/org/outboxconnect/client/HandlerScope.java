@@ -4,6 +4,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.jdbc.ManagedSavepoint;
+import org.outboxconnect.client.internal.jdbc.Pgjdbc;
+import org.outboxconnect.client.internal.jdbc.TransactionStatus;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 
 /**

@@ -13,7 +13,9 @@ import javax.sql.DataSource;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
+import org.outboxconnect.client.internal.Text;
 import org.outboxconnect.client.internal.Transactions;
+import org.outboxconnect.client.internal.jdbc.InboxRecorder;
 
 /**
  * Records which messages a consumer has applied, in the transaction that applies them, so that a

@@ -1,6 +1,7 @@
 package org.outboxconnect.client;
 
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.event.EventFault;
 
 /**
  * PostgreSQL or Kafka could never accept the event, or its payload cannot be serialized to JSON.

@@ -9,6 +9,8 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.client.internal.event.EventPayload;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**

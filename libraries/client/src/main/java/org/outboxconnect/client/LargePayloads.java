@@ -6,6 +6,9 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.outboxconnect.client.internal.PayloadReference;
+import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.client.internal.event.EventFault;
+import org.outboxconnect.client.internal.event.EventPayload;
 import org.outboxconnect.contract.internal.Hex;
 
 /** A writer's payload store and its limits. */

@@ -2,6 +2,9 @@ package org.outboxconnect.client;
 
 import java.sql.SQLException;
 import java.util.List;
+import org.outboxconnect.client.internal.jdbc.Call;
+import org.outboxconnect.client.internal.jdbc.OneTableSql;
+import org.outboxconnect.client.internal.jdbc.TableName;
 
 /**
  * Explains a failed write in the terms of the one-table setup, which has no migrations or roles.

@@ -6,8 +6,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import org.outboxconnect.client.OneTableSql.Statements;
 import org.outboxconnect.client.OutboxWriter.Command;
+import org.outboxconnect.client.internal.jdbc.OneTableSql;
+import org.outboxconnect.client.internal.jdbc.OneTableSql.Statements;
+import org.outboxconnect.client.internal.jdbc.Pgjdbc;
+import org.outboxconnect.client.internal.jdbc.TableName;
+import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
  * Writes events in the one-table setup: an {@code INSERT}, which Debezium reads from the WAL, and a

@@ -9,6 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.event.EventPayload;
+import org.outboxconnect.client.internal.event.TopicPattern;
+import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.contract.internal.Envelope;
 
 /**

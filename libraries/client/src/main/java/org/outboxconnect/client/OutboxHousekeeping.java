@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import javax.sql.DataSource;
 import org.outboxconnect.client.internal.Backend;
+import org.outboxconnect.client.internal.jdbc.TableName;
 
 /**
  * Removes the published events of one outbox. It never removes an event that is not published.

@@ -25,6 +25,7 @@ import org.apache.kafka.common.metrics.KafkaMetric;
 import org.apache.kafka.common.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.ProducerPlugins;
+import org.outboxconnect.client.internal.tracing.AgentSend;
 
 /**
  * A Kafka producer that writes to the outbox, in the caller's transaction. Consumers get the record

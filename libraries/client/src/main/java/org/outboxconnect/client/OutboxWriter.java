@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.client.internal.StandardBackend;
+import org.outboxconnect.client.internal.event.TopicPattern;
+import org.outboxconnect.client.internal.jdbc.TableName;
+import org.outboxconnect.client.internal.tracing.TraceSource;
 import org.outboxconnect.contract.internal.ExplicitTopics;
 
 /**

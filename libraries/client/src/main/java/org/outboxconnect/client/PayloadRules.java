@@ -1,6 +1,11 @@
 package org.outboxconnect.client;
 
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.client.internal.event.EventFault;
+import org.outboxconnect.client.internal.event.EventPayload;
+import org.outboxconnect.client.internal.event.TopicPattern;
+import org.outboxconnect.client.internal.jsonb.JsonbText;
 
 /**
  * Checks payloads, and decides which of them are published by reference.

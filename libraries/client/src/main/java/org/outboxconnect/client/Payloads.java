@@ -11,6 +11,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.Redacted;
+import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.client.internal.event.EventPayload;
 import org.outboxconnect.client.internal.json.Jackson2;
 import org.outboxconnect.client.internal.json.Jackson3;
 import org.outboxconnect.client.internal.json.SerializationFailure;

@@ -12,6 +12,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.PostgresBackend;
+import org.outboxconnect.client.internal.jdbc.Call;
+import org.outboxconnect.client.internal.jdbc.InboxRecorder;
+import org.outboxconnect.client.internal.jdbc.ManagedSavepoint;
 
 /** The statements with which {@link Inbox} records messages on PostgreSQL. */
 final class PostgresInboxRecorder implements InboxRecorder {

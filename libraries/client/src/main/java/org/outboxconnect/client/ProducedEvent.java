@@ -9,6 +9,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.client.internal.event.HeadersJson;
 import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.HeaderNames;
 

@@ -6,6 +6,9 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.internal.TestResets;
+import org.outboxconnect.client.internal.jdbc.Call;
+import org.outboxconnect.client.internal.jdbc.Pgjdbc;
+import org.outboxconnect.client.internal.jdbc.ServerError;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
+import org.outboxconnect.client.internal.jdbc.InboxRecorder;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.outboxconnect.client.OutboxWriter.Command;
+import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
  * The statements of one call on PostgreSQL: the optional locks of its aggregates, then its write.

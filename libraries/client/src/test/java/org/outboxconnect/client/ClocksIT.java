@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
+import org.outboxconnect.client.internal.event.Uuid7;
 
 /** Times and order are the database's, whatever clock the application has. */
 @Tag("ci")

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.DecodedChange.DecodedEvent;
+import org.outboxconnect.client.internal.jdbc.Call;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** What the driver sends in each mode, and that it works with every setting that teams are told. */

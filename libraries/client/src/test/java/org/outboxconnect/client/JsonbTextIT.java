@@ -15,6 +15,10 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.client.internal.event.EventFault;
+import org.outboxconnect.client.internal.event.HeadersJson;
+import org.outboxconnect.client.internal.jsonb.JsonbText;
 
 /** Our reading of a payload against PostgreSQL's. */
 @Tag("ci")

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.outboxconnect.client.internal.jdbc.Call;
 import org.outboxconnect.stack.process.Wait;
 
 /**

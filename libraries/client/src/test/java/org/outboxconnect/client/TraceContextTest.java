@@ -13,6 +13,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.outboxconnect.client.internal.event.EventFault;
+import org.outboxconnect.client.internal.event.TopicPattern;
+import org.outboxconnect.client.internal.tracing.TraceSource;
 
 /** What of a supplier's trace context gets into the headers. */
 @DisplayNameGeneration(ReplaceUnderscores.class)

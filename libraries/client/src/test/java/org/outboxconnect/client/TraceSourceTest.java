@@ -19,6 +19,8 @@ import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.client.internal.tracing.TraceContext;
+import org.outboxconnect.client.internal.tracing.TraceSource;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class TraceSourceTest {

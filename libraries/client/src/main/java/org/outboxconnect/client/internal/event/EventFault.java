@@ -1,0 +1,27 @@
+package org.outboxconnect.client.internal.event;
+
+/** Why an event is rejected, before its index in the list is known. */
+public final class EventFault extends Exception {
+
+  private static final long serialVersionUID = 1L;
+
+  private final String problem;
+  private final String hint;
+
+  /** Creates a fault from what is wrong and how to correct it. */
+  public EventFault(String problem, String hint) {
+    super(problem, null, false, false);
+    this.problem = problem;
+    this.hint = hint;
+  }
+
+  /** What is wrong with the event. */
+  public String problem() {
+    return problem;
+  }
+
+  /** How to correct the event. */
+  public String hint() {
+    return hint;
+  }
+}

@@ -1,0 +1,95 @@
+package org.outboxconnect.client.internal.event;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.PayloadFormat;
+
+/** The payload of an event, and how the outbox stores it. */
+public sealed interface EventPayload {
+
+  /** The name of the header that has the payload's media type. */
+  String CONTENT_TYPE = "content-type";
+
+  /** How the payload is stored. */
+  PayloadFormat format();
+
+  /** The text of column {@code payload}. */
+  String column();
+
+  /** The payload as it was given, null for a tombstone. The caller must not change it. */
+  byte @Nullable [] bytes();
+
+  /** Completes a payload when its event is built. */
+  @FunctionalInterface
+  interface Source {
+    /** Creates the payload for this topic, and may change the headers. */
+    EventPayload create(String topic, Map<String, String> headers);
+  }
+
+  /**
+   * JSON text.
+   *
+   * @param type of the serialized object; null if the caller gave the text
+   */
+  record Json(String column, @Nullable Class<?> type) implements EventPayload, Source {
+    @Override
+    public PayloadFormat format() {
+      return PayloadFormat.JSON;
+    }
+
+    @Override
+    public byte[] bytes() {
+      return column.getBytes(UTF_8);
+    }
+
+    @Override
+    public EventPayload create(String topic, Map<String, String> headers) {
+      return this;
+    }
+
+    /** Names the serialized type for an error message; empty if the caller gave the text. */
+    public String origin() {
+      return type == null
+          ? ""
+          : " (payload serialized from type [%s])".formatted(type.getTypeName());
+    }
+  }
+
+  /**
+   * Exact bytes.
+   *
+   * @param topic the topic that a serializer was given; null if there was no serializer
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared or exposed
+  record Binary(byte[] bytes, @Nullable String topic) implements EventPayload {
+    @Override
+    public PayloadFormat format() {
+      return PayloadFormat.BYTES;
+    }
+
+    @Override
+    public String column() {
+      return PayloadFormat.encode(bytes);
+    }
+  }
+
+  /** No payload. The record gets the value null. */
+  record Tombstone() implements EventPayload {
+    @Override
+    public PayloadFormat format() {
+      return PayloadFormat.TOMBSTONE;
+    }
+
+    @Override
+    public String column() {
+      return "null";
+    }
+
+    @Override
+    public byte @Nullable [] bytes() {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,89 @@
+package org.outboxconnect.client.internal.tracing;
+
+import static org.outboxconnect.contract.internal.HeaderNames.BAGGAGE;
+import static org.outboxconnect.contract.internal.HeaderNames.TRACEPARENT;
+import static org.outboxconnect.contract.internal.HeaderNames.TRACESTATE;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.outboxconnect.client.internal.Text;
+import org.outboxconnect.client.internal.event.HeadersJson;
+import org.outboxconnect.contract.internal.Baggage;
+import org.outboxconnect.contract.internal.HeaderNames;
+import org.outboxconnect.contract.internal.Traceparent;
+import org.outboxconnect.contract.internal.Tracestate;
+
+/**
+ * The trace context that one call adds to its events: a valid {@code traceparent}, and with it
+ * {@code tracestate} and {@code baggage} if they are valid. Never mixed with what a caller has set.
+ *
+ * @param members the members to add to the headers object, as JSON text, the most important one
+ *     first; empty if there is no context
+ */
+public record TraceContext(List<String> members) {
+
+  /** The context of an event that is written outside a trace. */
+  public static final TraceContext NONE = new TraceContext(List.of());
+
+  /** Copies the members. */
+  public TraceContext {
+    members = List.copyOf(members);
+  }
+
+  /**
+   * Creates a context from the valid values. It is empty without a valid {@code traceparent}, to
+   * which the others belong.
+   *
+   * @param values the header values, by lowercase name
+   */
+  public static TraceContext of(Map<String, String> values) {
+    String traceparent = Traceparent.trim(values.getOrDefault(TRACEPARENT, ""));
+    // A traceparent of a future version can end in any characters, even unstorable ones.
+    if (!Traceparent.isValid(traceparent) || Text.unstorable(traceparent).isPresent()) {
+      return NONE;
+    }
+    List<String> members = new ArrayList<>();
+    members.add(member(TRACEPARENT, traceparent));
+    String tracestate = Traceparent.trim(values.getOrDefault(TRACESTATE, ""));
+    if (Tracestate.of(tracestate).hasMembers()) { // the relay shortens it, and counts that
+      members.add(member(TRACESTATE, tracestate));
+    }
+    String baggage = values.getOrDefault(BAGGAGE, "");
+    if (Baggage.isValid(baggage)) {
+      members.add(member(BAGGAGE, baggage));
+    }
+    return new TraceContext(members);
+  }
+
+  private static String member(String name, String value) {
+    StringBuilder json = new StringBuilder();
+    HeadersJson.appendMember(json, name, value);
+    return json.toString();
+  }
+
+  /**
+   * Adds the context to the headers of an event, unless the caller has set a part of it. Members
+   * for which there is no room are left out, the least important ones first: the context must not
+   * make an event fail.
+   *
+   * @param room the bytes by which the headers may still grow, in jsonb text output
+   */
+  public HeadersJson addTo(HeadersJson headers, Set<String> names, int room) {
+    if (members.isEmpty() || names.stream().anyMatch(HeaderNames::isTracing)) {
+      return headers;
+    }
+    HeadersJson added = headers;
+    int left = room;
+    for (String member : members) {
+      HeadersJson next = added.with(member);
+      left -= next.renderedBytes() - added.renderedBytes();
+      if (left < 0) {
+        break;
+      }
+      added = next;
+    }
+    return added;
+  }
+}
