@@ -120,6 +120,9 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
             .onDeadLetter(this::publish)
             .filter(dispatch::handles)
             .handler(traced.orElse(flushing));
+    if (dispatch.allowsParallelKeys()) {
+      Optional.ofNullable(properties.parallelKeys()).ifPresent(builder::parallelKeys);
+    }
     Optional.ofNullable(properties.timeout()).ifPresent(builder::timeout);
     Optional.ofNullable(properties.redriveInterval()).ifPresent(builder::redriveEvery);
     Optional.ofNullable(contexts.of(dispatch)).ifPresent(builder::context);

@@ -14,6 +14,14 @@ interface Dispatch extends MessageHandler {
     return true;
   }
 
+  /**
+   * Whether several threads may call the listeners. A Kafka listener's deserializers allow only
+   * one.
+   */
+  default boolean allowsParallelKeys() {
+    return false;
+  }
+
   /** The transactions that the listeners ask for. */
   Set<ListenerTransaction> transactions();
 

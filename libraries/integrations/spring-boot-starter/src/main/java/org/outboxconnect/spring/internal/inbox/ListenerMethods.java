@@ -45,6 +45,11 @@ record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
   }
 
   @Override
+  public boolean allowsParallelKeys() {
+    return true;
+  }
+
+  @Override
   public Set<ListenerTransaction> transactions() {
     return methods.stream().map(ListenerMethod::transaction).collect(Collectors.toSet());
   }

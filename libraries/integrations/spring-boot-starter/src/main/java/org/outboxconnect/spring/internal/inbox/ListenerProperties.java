@@ -17,6 +17,9 @@ import org.springframework.boot.convert.DurationUnit;
  * @param autoStartup Whether the listeners start with the application.
  * @param concurrency Number of Kafka consumers for each consumer name. A KafkaListener uses its own
  *     concurrency instead.
+ * @param parallelKeys Number of keys that each Kafka consumer of the InboxEventListener methods
+ *     handles at the same time. A failing event then delays only its key. By default, it handles
+ *     one event at a time.
  * @param attempts Number of attempts before an event is dead-lettered. Retries after a database
  *     outage do not count.
  * @param firstBackoff Delay before the first retry. It doubles with each further retry.
@@ -43,6 +46,7 @@ import org.springframework.boot.convert.DurationUnit;
 public record ListenerProperties(
     @DefaultValue("true") boolean autoStartup,
     @DefaultValue("1") int concurrency,
+    @Nullable Integer parallelKeys,
     @DefaultValue("5") int attempts,
     @DefaultValue("1s") Duration firstBackoff,
     @DefaultValue("30s") Duration maxBackoff,
@@ -58,12 +62,21 @@ public record ListenerProperties(
     @DefaultValue Map<String, String> mirroredTopics,
     @DefaultValue Pruning pruning) {
 
-  /** Rejects a concurrency that would start no consumer. */
+  /** Rejects a concurrency that would start no consumer, and parallel keys that cannot work. */
   public ListenerProperties {
     if (concurrency < 1) {
       throw new IllegalArgumentException(
           "outbox.listener.concurrency is %d, expected at least 1. [Hint: to keep the listeners stopped, set outbox.listener.auto-startup=false]"
               .formatted(concurrency));
+    }
+    if (parallelKeys != null && (parallelKeys < 1 || parallelKeys > 1024)) {
+      throw new IllegalArgumentException(
+          "outbox.listener.parallel-keys is %d, expected 1 to 1024. [Hint: remove it to handle one event at a time]"
+              .formatted(parallelKeys));
+    }
+    if (parallelKeys != null && transactionPer == TransactionPer.BATCH) {
+      throw new IllegalArgumentException(
+          "outbox.listener.parallel-keys needs a transaction for each record, but outbox.listener.transaction-per is batch. [Hint: remove one of the two]");
     }
   }
 
