@@ -10,10 +10,10 @@
   </parent>
 
   <artifactId>outbox-benchmark-rivals</artifactId>
-  <name>Outbox Connect: rivals of the embedded relay</name>
+  <name>Outbox Connect: rivals in the benchmarks</name>
 
   <properties>
-    <!-- Not in the default build: "./bench.sh embedded" compiles it. Spring Boot chooses the dependencies. -->
+    <!-- Not in the default build: "./bench.sh" compiles it when it needs it. Spring Boot chooses the dependencies. -->
     <enforcer.skip>true</enforcer.skip>
     <modulith.version>2.1.1</modulith.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -36,6 +36,11 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.confluent.parallelconsumer</groupId>
+      <artifactId>parallel-consumer-core</artifactId>
+      <version>0.5.3.3</version>
     </dependency>
     <dependency>
       <groupId>io.namastack</groupId>

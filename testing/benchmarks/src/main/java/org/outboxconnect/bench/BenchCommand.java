@@ -340,7 +340,7 @@ final class BenchCommand implements Callable<Integer> {
   private Benchmark benchmark(PrintStream progress) throws Exception {
     return switch (name) {
       case "writer" -> new WriterBenchmark(root, events);
-      case "inbox" -> new InboxBenchmark(events, progress);
+      case "inbox" -> new InboxBenchmark(root, events, progress);
       case "polling" -> new PollingBenchmark(root, events, progress);
       case "polling_mysql" -> new MySqlBenchmark(events);
       case "polling_mongodb" -> new MongoBenchmark(events);

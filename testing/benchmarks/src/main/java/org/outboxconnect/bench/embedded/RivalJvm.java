@@ -22,7 +22,7 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.JavaCommand;
 
 /** The process of one other library. It stays warm between runs, and idle. */
-final class RivalJvm implements AutoCloseable {
+public final class RivalJvm implements AutoCloseable {
 
   private static final String MODULE = "testing/benchmarks/rivals";
   private static final int TIMEOUT_MINUTES = 10;
@@ -61,7 +61,7 @@ final class RivalJvm implements AutoCloseable {
   }
 
   /** Compiles the module of the other libraries, and returns its class path. */
-  static List<String> build(Path root) throws IOException, InterruptedException {
+  public static List<String> build(Path root) throws IOException, InterruptedException {
     Path module = root.resolve(MODULE).toAbsolutePath();
     Process build =
         new ProcessBuilder("mvn", "-B", "-q", "-f", module.resolve("pom.xml").toString(), "compile")

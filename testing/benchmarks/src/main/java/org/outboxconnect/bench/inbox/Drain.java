@@ -32,7 +32,7 @@ final class Drain {
   /** So many more events are committed. */
   synchronized void committed(int more) {
     committed += more;
-    if (committed >= events) {
+    if (committed >= events && endNanos == 0) {
       endNanos = System.nanoTime();
       done.countDown();
     }

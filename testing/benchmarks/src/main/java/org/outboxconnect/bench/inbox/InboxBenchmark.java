@@ -1,10 +1,13 @@
 package org.outboxconnect.bench.inbox;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Figure;
 import org.outboxconnect.bench.pairing.Line;
@@ -48,6 +51,22 @@ public final class InboxBenchmark implements Benchmark {
   private static final String OWN_INBOX = "own_inbox";
   private static final Figure HANDWRITTEN =
       new Figure("handwritten_inbox_events_per_s", Side.STOCK, OWN_INBOX, RATE);
+  private static final int THREADS = 32;
+  private static final String SLOW_HANDLER = "slow_handler";
+  private static final String FAILING_KEY = "failing_key";
+  private static final String RIVAL = "parallel_consumer";
+  private static final Figure PARALLEL =
+      new Figure("parallel_events_per_s", Side.OURS, SLOW_HANDLER, RATE);
+  private static final Figure WITH_FAILING_KEY =
+      new Figure("parallel_with_failing_key_events_per_s", Side.OURS, FAILING_KEY, RATE);
+  private static final Figure SERIAL =
+      new Figure("serial_events_per_s", Side.STOCK, SLOW_HANDLER, RATE);
+  private static final Figure PARALLEL_CONSUMER =
+      new Figure("parallel_consumer_events_per_s", Side.STOCK, RIVAL, RATE);
+
+  /** A failing key must not make the consumer reach its read-ahead limit. */
+  private static final int MAX_KEYED_EVENTS = 15_000;
+
   private static final double HIGHEST_COST_OF_ANNOTATION = 3.5;
 
   /** With fewer, the healthy partitions can be finished before the sixth is read. */
@@ -58,17 +77,21 @@ public final class InboxBenchmark implements Benchmark {
 
   private final int events;
   private final InboxServers servers;
+  private final ParallelConsumerJvm rival;
   private int runs;
 
   /**
    * Starts the servers and fills the topic.
    *
+   * @param root the repository, which has the rival's module
    * @param events events of the backlog
    * @param progress gets a line per step
    */
-  public InboxBenchmark(int events, PrintStream progress) throws SQLException {
+  public InboxBenchmark(Path root, int events, PrintStream progress)
+      throws SQLException, IOException, InterruptedException {
     this.events = events;
     this.servers = new InboxServers(events, progress);
+    this.rival = new ParallelConsumerJvm(root, servers);
   }
 
   @Override
@@ -88,7 +111,16 @@ public final class InboxBenchmark implements Benchmark {
         cost("healthy_with_poison_vs_without", WITH_POISON, WITHOUT_POISON)
             .withBar(HIGHEST_COST_OF_POISON),
         WITH_POISON,
-        WITHOUT_POISON);
+        WITHOUT_POISON,
+        Ratio.of("parallel_vs_serial", PARALLEL, SERIAL, Better.HIGHER).withBar(20),
+        Ratio.of("parallel_with_failing_key_vs_without", WITH_FAILING_KEY, PARALLEL, Better.HIGHER)
+            .withBar(0.85),
+        Ratio.of("parallel_vs_parallel_consumer", PARALLEL, PARALLEL_CONSUMER, Better.HIGHER)
+            .withBar(0.85),
+        PARALLEL,
+        WITH_FAILING_KEY,
+        SERIAL,
+        PARALLEL_CONSUMER);
   }
 
   /** Time with, divided by time without: the rates the other way round. */
@@ -108,7 +140,35 @@ public final class InboxBenchmark implements Benchmark {
       values.put(LISTENER, drainWithListener(SpringListeners.Plain.class));
       values.put(OWN_INBOX, drainWithListener(SpringListeners.Handwritten.class));
     }
+    int keyed = Math.min(MAX_KEYED_EVENTS, events / InboxServers.SHORT_DIVISOR);
+    if (side == Side.OURS) {
+      values.put(SLOW_HANDLER, drainSlowly(keyed, THREADS, null));
+      int ofFailingKey = events / InboxServers.SHORT_DIVISOR / InboxServers.KEYS + 1;
+      values.put(FAILING_KEY, drainSlowly(keyed - ofFailingKey, THREADS, "key-0"));
+    } else {
+      values.put(SLOW_HANDLER, drainSlowly(Math.max(1, keyed / THREADS), 0, null));
+      servers.reset();
+      values.put(RIVAL, rival.drain("drain-" + ++runs, keyed, THREADS));
+      requireEffects(keyed);
+    }
     return values;
+  }
+
+  private double drainSlowly(int records, int threads, @Nullable String failingKey)
+      throws Exception {
+    servers.reset();
+    Drain drain = new Drain(records);
+    new WithInbox(servers).runSlow("drain-" + ++runs, drain, threads, failingKey);
+    requireEffects(records);
+    return drain.eventsPerSecond();
+  }
+
+  private void requireEffects(int records) throws SQLException, VoidRunException {
+    if (servers.effects() < records || servers.inboxRows() != servers.effects()) {
+      throw new VoidRunException(
+          "%d effects and %d inbox rows for %d records"
+              .formatted(servers.effects(), servers.inboxRows(), records));
+    }
   }
 
   private double drainWithListener(Class<? extends SpringListeners.Plain> listener)
@@ -155,6 +215,7 @@ public final class InboxBenchmark implements Benchmark {
 
   @Override
   public void close() {
+    rival.close();
     servers.close();
   }
 }

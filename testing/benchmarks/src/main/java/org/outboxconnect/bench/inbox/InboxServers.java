@@ -40,6 +40,11 @@ final class InboxServers implements AutoCloseable {
   /** A tenth of the backlog, for listeners that commit each record. */
   static final String SHORT = "short.events";
 
+  /** A tenth of the backlog in one partition, with {@link #KEYS} keys in turn. */
+  static final String KEYED = "keyed.events";
+
+  static final int KEYS = 1_000;
+
   static final int SHORT_DIVISOR = 10;
   static final int SIXTH = 5;
 
@@ -64,13 +69,15 @@ final class InboxServers implements AutoCloseable {
     broker =
         KafkaBroker.builder().fullSpeed(true).heapMegabytes(BROKER_HEAP_MEGABYTES).start(folder);
     migrate();
-    pool = newPool();
+    pool = newPool(2);
     broker.createTopic(TOPIC, PARTITIONS);
     broker.createTopic(DEAD_LETTERS, 1);
     broker.createTopic(MIXED, SIXTH + 1);
     broker.createTopic(HEALTHY, SIXTH + 1);
     broker.createTopic(SHORT, PARTITIONS);
     produce(events / SHORT_DIVISOR, SHORT, number -> null);
+    broker.createTopic(KEYED, 1);
+    produce(events / SHORT_DIVISOR, KEYED, number -> 0);
     produce(events, HEALTHY, number -> number % SIXTH);
     produce(events, TOPIC, number -> null);
     produce(events + events / SIXTH, MIXED, number -> number % (SIXTH + 1));
@@ -91,12 +98,12 @@ final class InboxServers implements AutoCloseable {
   }
 
   /** As a service connects: a superuser would be spared the checks of rights. */
-  private HikariDataSource newPool() {
+  HikariDataSource newPool(int size) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(postgres.jdbcUrl());
     config.setUsername(SERVICE);
     config.setPassword(SERVICE);
-    config.setMaximumPoolSize(2);
+    config.setMaximumPoolSize(size);
     return new HikariDataSource(config);
   }
 
@@ -107,7 +114,8 @@ final class InboxServers implements AutoCloseable {
         new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       for (int from = 0; from < events; from += SLICE) {
         for (BenchEvent event : BenchEvent.range("order", from, Math.min(SLICE, events - from))) {
-          var unused = producer.send(record(topic, partitions.apply(number++), event));
+          String key = topic.equals(KEYED) ? "key-" + number % KEYS : event.aggregateId();
+          var unused = producer.send(record(topic, partitions.apply(number++), key, event));
         }
         producer.flush();
       }
@@ -115,9 +123,9 @@ final class InboxServers implements AutoCloseable {
   }
 
   private static ProducerRecord<String, String> record(
-      String topic, @Nullable Integer partition, BenchEvent event) {
+      String topic, @Nullable Integer partition, String key, BenchEvent event) {
     ProducerRecord<String, String> record =
-        new ProducerRecord<>(topic, partition, event.aggregateId(), event.payload());
+        new ProducerRecord<>(topic, partition, key, event.payload());
     String id =
         OutboxEvent.of(
                 event.aggregateType(), event.aggregateId(), BenchEvent.EVENT_TYPE, event.payload())
@@ -143,6 +151,11 @@ final class InboxServers implements AutoCloseable {
         "read_committed",
         "auto.offset.reset",
         "earliest");
+  }
+
+  /** How another process connects: the brokers, the JDBC URL, the user and the password. */
+  String[] addresses() {
+    return new String[] {broker.bootstrapServers(), postgres.jdbcUrl(), SERVICE, SERVICE};
   }
 
   HikariDataSource pool() {

@@ -1,5 +1,7 @@
 package org.outboxconnect.bench.inbox;
 
+import com.zaxxer.hikari.HikariDataSource;
+import java.net.ConnectException;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
@@ -9,6 +11,7 @@ import org.outboxconnect.bench.pairing.VoidRunException;
 import org.outboxconnect.client.consumer.InboxConsumer;
 import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.consumer.InboxMessage;
+import org.outboxconnect.stack.process.Wait;
 
 /** {@link InboxConsumer} with its defaults. */
 final class WithInbox {
@@ -49,6 +52,35 @@ final class WithInbox {
                 }),
         drain);
     return failures.get();
+  }
+
+  /**
+   * Applies the keyed backlog with a handler that also waits 20 ms, as for a remote call.
+   *
+   * @param threads 0 for the default, without parallel keys
+   * @param failingKey a key whose endpoint refuses every connection, or null
+   */
+  void runSlow(String name, Drain drain, int threads, @Nullable String failingKey)
+      throws VoidRunException, InterruptedException {
+    try (HikariDataSource pool = servers.newPool(threads + 1)) {
+      InboxConsumer.Builder builder =
+          builder(name, drain)
+              .topics(InboxServers.KEYED)
+              .dataSource(pool)
+              .handler(
+                  (connection, message) -> {
+                    Thread.sleep(20);
+                    if (text(message.key()).equals(failingKey)) {
+                      throw new ConnectException();
+                    }
+                    handle(connection, List.of(message), Shipments::insertOneByOne);
+                  });
+      Wait.require(
+          "a full pool",
+          Duration.ofMinutes(1),
+          () -> pool.getHikariPoolMXBean().getIdleConnections() > threads);
+      consume(threads == 0 ? builder : builder.parallelKeys(threads), drain);
+    }
   }
 
   private InboxConsumer.Builder builder(String name, Drain drain) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
@@ -23,7 +24,8 @@ class InboxBenchmarkIT {
   void should_fill_every_line_of_the_report_when_each_side_has_applied_the_backlog()
       throws Exception {
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
-    try (InboxBenchmark benchmark = new InboxBenchmark(700, nowhere)) {
+    try (InboxBenchmark benchmark =
+        new InboxBenchmark(Path.of(System.getProperty("outbox.root")), 700, nowhere)) {
       Report report =
           new Report(
               benchmark.report(),
