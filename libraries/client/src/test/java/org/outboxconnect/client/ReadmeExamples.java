@@ -114,6 +114,25 @@ final class ReadmeExamples {
     // sample: end
   }
 
+  static InboxConsumer slow(Map<String, Object> kafka, DataSource pool, Payments payments) {
+    // sample: parallel
+    InboxConsumer consumer =
+        InboxConsumer.builder()
+            .kafka(kafka)
+            .topics("order.events")
+            .dataSource(pool) // with 33 connections
+            .schema("outbox_connect")
+            .parallelKeys(32)
+            .handler(
+                (connection, message) -> {
+                  payments.charge(message.key(), message.id().toString());
+                  ship(connection, message);
+                })
+            .build();
+    // sample: end
+    return consumer;
+  }
+
   // sample: handler
   static void ship(Connection connection, InboxMessage message) throws SQLException {
     if ("OrderPlaced".equals(message.eventType())) {

@@ -1,9 +1,15 @@
 package org.outboxconnect.client.consumer;
 
-/** How much an {@link InboxConsumer} applies in one transaction. */
+/**
+ * How much an {@link InboxConsumer} applies in one transaction. If none is chosen, a transaction
+ * has as many records as a record handler applies in about 100 ms.
+ */
 public enum TransactionPer {
 
-  /** All records of a poll: the fastest. When one of them fails, they are handled one by one. */
+  /**
+   * All records of a poll, however long they take. When one of them fails, they are handled one by
+   * one.
+   */
   BATCH,
 
   /** One record: for handlers that hold locks which others wait for. */
