@@ -35,7 +35,8 @@ public @interface Idempotent {
   String consumer() default "";
 
   /**
-   * False exempts this method from {@code outbox.strict}: what is unsafe about it is only logged.
+   * Whether {@code outbox.strict} applies to this method. If false, its unsafe settings are only
+   * logged.
    */
   boolean strict() default true;
 }

@@ -3,7 +3,7 @@ package org.outboxconnect.spring.internal;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.StringUtils;
 
-/** The names of the starter's beans, where the application has taken the usual ones. */
+/** Chooses other names for the starter's beans if the application has taken the usual ones. */
 public final class BeanNames {
 
   private BeanNames() {}

@@ -17,9 +17,9 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives a bean of the starter another name if the application has taken its usual one, as one with
- * its own outbox may have. A {@code @Bean} method has a fixed name, so the application's definition
- * has a temporary one until ours are registered.
+ * Gives a bean of the starter another name if the application has taken its usual name, as an
+ * application with its own outbox may have. A {@code @Bean} method has a fixed name, so the
+ * application's definition has a temporary name until the starter's beans are registered.
  */
 @AutoConfiguration(
     beforeName = {
@@ -86,7 +86,10 @@ public final class BeanNamesAutoConfiguration {
       }
     }
 
-    /** Boot derives the same name from each of these. */
+    /**
+     * Whether the application has a health indicator or contributor under another bean name from
+     * which Boot also derives the health name {@code outbox}.
+     */
     private static boolean hasOtherHealthNamedOutbox(BeanFactory beans) {
       return Stream.of("outboxHealthContributor", TEMPORARY + "outbox")
           .filter(beans::containsBean)
@@ -115,7 +118,8 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // Conditions have to see the types of its own @Bean methods meanwhile.
+    // Point the definitions of the bean's own @Bean methods to its new name, because conditions
+    // have to see their types while it is renamed.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

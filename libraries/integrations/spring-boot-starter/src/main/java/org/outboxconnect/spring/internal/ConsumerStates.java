@@ -12,12 +12,12 @@ public interface ConsumerStates {
    */
   Map<String, Boolean> running();
 
-  /** What holds up each running consumer, by name. Those that make progress are absent. */
+  /** Returns why each running consumer is delayed, by name. Those that make progress are absent. */
   Map<String, String> delays();
 
   /** The topics that the starter's own consumers read under this name and group. */
   List<String> topicsOf(String consumer);
 
-  /** The metrics of a consumer. */
+  /** Returns the listener that records a consumer's metrics. */
   InboxListener metrics(String consumer);
 }

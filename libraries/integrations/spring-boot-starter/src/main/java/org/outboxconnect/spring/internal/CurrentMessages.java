@@ -10,8 +10,8 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageHandler;
 
 /**
- * The messages that listeners have been given in this thread's inbox transaction. They stay until
- * its callbacks have run too.
+ * Holds the messages that listeners have been given in this thread's inbox transaction. They remain
+ * available until the transaction's callbacks have also run.
  */
 public final class CurrentMessages {
 
@@ -19,7 +19,7 @@ public final class CurrentMessages {
 
   private CurrentMessages() {}
 
-  /** Runs a transaction, including its commit. */
+  /** Runs a transaction, including its commit, and collects its messages while it runs. */
   public static <T> T collect(Callable<T> transaction) throws Exception {
     List<InboxMessage> outer = MESSAGES.get();
     MESSAGES.set(new ArrayList<>());
@@ -30,7 +30,7 @@ public final class CurrentMessages {
     }
   }
 
-  /** Adds each message before the handler gets it. */
+  /** Wraps a handler so that each message is added to the current messages before it is handled. */
   public static MessageHandler adding(MessageHandler handler) {
     return (connection, message) -> {
       List<InboxMessage> messages = MESSAGES.get();
@@ -41,7 +41,7 @@ public final class CurrentMessages {
     };
   }
 
-  /** Empty outside an inbox transaction. */
+  /** Returns the messages of this thread's inbox transaction; empty outside such a transaction. */
   public static List<InboxMessage> get() {
     return requireNonNullElse(MESSAGES.get(), List.of());
   }

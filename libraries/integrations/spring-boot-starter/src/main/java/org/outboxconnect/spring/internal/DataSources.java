@@ -24,7 +24,10 @@ public final class DataSources {
         : source;
   }
 
-  /** The JDBC, JPA and Hibernate managers have this property, but no common interface. */
+  /**
+   * Returns the data source of a transaction manager, if it has one. It is read as a bean property,
+   * because the JDBC, JPA and Hibernate managers all have it but share no interface for it.
+   */
   public static Optional<DataSource> of(TransactionManager manager) {
     BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
     return properties.isReadableProperty("dataSource")
@@ -42,7 +45,10 @@ public final class DataSources {
     return target == null ? Optional.empty() : unwrap(target, AbstractRoutingDataSource.class);
   }
 
-  /** Empty too if a wrapper does not say what it wraps. */
+  /**
+   * Unwraps a data source to the given type. The result is empty if it wraps no such object, or if
+   * a wrapper does not reveal what it wraps.
+   */
   public static <T> Optional<T> unwrap(DataSource source, Class<T> type) {
     try {
       return source.isWrapperFor(type) ? Optional.of(source.unwrap(type)) : Optional.empty();
@@ -51,7 +57,10 @@ public final class DataSources {
     }
   }
 
-  /** What the router selects on this thread now; empty if it refuses the current key. */
+  /**
+   * Returns the target that the router now selects on this thread; empty if it refuses the current
+   * key.
+   */
   public static Optional<Object> currentTarget(AbstractRoutingDataSource router) {
     try {
       return Optional.ofNullable(SpringInternals.ROUTER_TARGET.on(router));

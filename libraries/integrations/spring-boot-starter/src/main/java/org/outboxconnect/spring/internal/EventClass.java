@@ -56,7 +56,7 @@ public final class EventClass {
     }
   }
 
-  /** Empty if neither the class nor a supertype has the annotation. */
+  /** Returns the event class for a type; empty if neither it nor a supertype has the annotation. */
   public static Optional<EventClass> of(Class<?> type) {
     return CACHE.get(type);
   }
@@ -71,7 +71,10 @@ public final class EventClass {
     return annotation.type().isEmpty() ? javaType.getSimpleName() : annotation.type();
   }
 
-  /** The explicit topic. It throws {@link IllegalArgumentException} for an unknown placeholder. */
+  /**
+   * Returns the explicit topic with its placeholders resolved, if there is one. Throws {@link
+   * IllegalArgumentException} for an unknown placeholder.
+   */
   public Optional<String> topic(BeanFactory beans) {
     if (annotation.topic().isEmpty()) {
       return Optional.empty();
@@ -91,7 +94,7 @@ public final class EventClass {
     return topic(beans).orElseGet(() -> properties.topicOf(aggregate()));
   }
 
-  /** Completes the event of an instance. */
+  /** Builds the outbox event for an instance of this class, using the given builder. */
   public OutboxEvent toEvent(Object event, OutboxEvent.Builder builder, BeanFactory beans) {
     topic(beans).ifPresent(builder::topic);
     return builder
@@ -111,7 +114,9 @@ public final class EventClass {
     return types;
   }
 
-  /** The supertype whose annotation sets the event type of this class, if that is so. */
+  /**
+   * Returns the supertype whose annotation sets this class's event type, if the type is inherited.
+   */
   public Optional<Class<?>> typeInheritedFrom() {
     return annotation.type().isEmpty() || declarer() == javaType
         ? Optional.empty()

@@ -6,6 +6,6 @@ public interface HousekeepingTask {
   /** Identifies the task among the instances that share a database. */
   String name();
 
-  /** Runs it once. A failure is logged, and the task runs again at the next interval. */
+  /** Runs the task once. A failure is logged, and the task runs again at the next interval. */
   void run() throws Exception;
 }

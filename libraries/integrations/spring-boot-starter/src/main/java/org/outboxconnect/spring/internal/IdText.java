@@ -8,20 +8,24 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
 
-/** Converts an application's ID into a text that stays the same in every process and version. */
+/** Converts an application's ID into a string that stays the same in every process and version. */
 public final class IdText {
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private IdText() {}
 
-  /** The subject begins the error message. */
+  /**
+   * Returns the string for an ID, and throws if the ID is null or has no stable string. {@code
+   * subject} supplies the beginning of the error message.
+   */
   public static String of(@Nullable Object id, Supplier<String> subject) {
     if (id == null) {
       throw new IllegalArgumentException(
           subject.get() + " is null. [Hint: use a value that is always set]");
     }
     String text = id.toString();
-    // A record's generated toString() has names in it, so a rename would change every ID.
+    // Detect a record's generated toString(). It contains the names of the class and its
+    // components, so a rename would change every ID.
     boolean generated =
         id instanceof Record && text.startsWith(id.getClass().getSimpleName() + "[");
     if (generated && id.getClass().getRecordComponents().length == 1) {
@@ -44,7 +48,10 @@ public final class IdText {
     return text;
   }
 
-  /** Such a text has been a key since the first release, so it cannot be refused. */
+  /**
+   * Whether the string looks like the {@code toString()} that Kotlin or Lombok generates. Such
+   * strings have been accepted as keys since the first release, so they cannot be refused.
+   */
   private static boolean isGeneratedByKotlinOrLombok(Object id, String text) {
     String opening = id.getClass().getSimpleName() + "(";
     return !(id instanceof CharSequence)

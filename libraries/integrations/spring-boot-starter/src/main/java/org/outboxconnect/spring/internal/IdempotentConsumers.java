@@ -7,7 +7,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.InboxSource;
 
-/** The {@code Idempotent} listeners, for code that must load without Spring Kafka. */
+/**
+ * Gives access to the {@code Idempotent} listeners from code that must load without Spring Kafka.
+ */
 public interface IdempotentConsumers {
   /** A container whose inbox is in an SQL database. */
   record Reader(InboxSource source, DataSource database, Map<String, Object> kafka) {
@@ -19,16 +21,26 @@ public interface IdempotentConsumers {
   }
 
   /**
-   * What pruning has to check. It asks Kafka for the topics of a pattern, and throws if that fails.
+   * Returns the readers that pruning has to check. It asks Kafka for the topics of a pattern, and
+   * throws if that fails.
    */
   List<Reader> readers();
 
-  /** Why listeners may skip a record that they have not applied, each with its alternative. */
+  /**
+   * Returns the reasons why listeners may skip a record that they have not applied, each with a
+   * safe alternative.
+   */
   List<String> unsafe();
 
-  /** For the test kit: calls the listeners of its topic, and returns whether there are any. */
+  /**
+   * Calls the listeners of the record's topic, and returns whether there are any. The test kit uses
+   * it.
+   */
   boolean deliver(ConsumerRecord<Object, Object> record);
 
-  /** The same with each container's deserializers. */
+  /**
+   * Converts the message with each container's deserializers, calls the listeners of its topic, and
+   * returns whether there are any. The test kit uses it.
+   */
   boolean deliver(InboxMessage message);
 }

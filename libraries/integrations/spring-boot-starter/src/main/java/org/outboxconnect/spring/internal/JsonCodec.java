@@ -42,7 +42,8 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // The client hides a serializer's messages, but not its own, which names the library.
+          // Let the client's default serializer fail first. The client hides the exception messages
+          // of other serializers, but not its own, which names the missing library.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

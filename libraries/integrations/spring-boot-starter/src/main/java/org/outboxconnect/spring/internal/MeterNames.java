@@ -5,14 +5,20 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.WeakHashMap;
 
-/** Leaves a meter's name to an application that has registered it first. Thread-safe. */
+/**
+ * Chooses another name for a meter if the application has registered its usual name first.
+ * Thread-safe.
+ */
 public final class MeterNames {
 
   private static final Map<MeterRegistry, Map<String, String>> CHOSEN = new WeakHashMap<>();
 
   private MeterNames() {}
 
-  /** The usual name if it was free at the first call, and otherwise one below outbox.connect. */
+  /**
+   * Returns the usual name if it was free at the first call, and otherwise a name that begins with
+   * {@code outbox.connect}.
+   */
   public static synchronized String of(String usual, MeterRegistry registry) {
     return CHOSEN
         .computeIfAbsent(registry, first -> new HashMap<>())

@@ -78,12 +78,15 @@ public class OutboxProperties {
     hasOwnTable = true;
   }
 
-  /** Whether the table is not the default. */
+  /** Whether the table has been set, even if to the default name. */
   public boolean namesTable() {
     return hasOwnTable;
   }
 
-  /** The table for SQL. The writer takes names as they are, while SQL folds unquoted ones. */
+  /**
+   * Returns the table's name with each part quoted, for use in SQL. The writer takes names as they
+   * are, while SQL folds the case of unquoted ones.
+   */
   public String quotedTable() {
     return NAME_PART
         .matcher(table)

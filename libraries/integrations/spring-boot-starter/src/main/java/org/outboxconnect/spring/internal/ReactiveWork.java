@@ -4,7 +4,10 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
-/** Our listeners record an event in a JDBC transaction, which work through R2DBC does not join. */
+/**
+ * Warns about listeners that may write through R2DBC. The starter's listeners record an event in a
+ * JDBC transaction, which R2DBC work does not join.
+ */
 public final class ReactiveWork {
 
   private static final String CONNECTION_FACTORY = "io.r2dbc.spi.ConnectionFactory";
@@ -12,7 +15,7 @@ public final class ReactiveWork {
   private static final String SAFE_FORM =
       "use a plain @KafkaListener that writes the inbox row in the reactive transaction, as in docs/guides/reactive.md#consume-an-event-once";
 
-  /** For a listener that returns a future or a publisher. */
+  /** The hint in the error for a listener that returns a future or a publisher. */
   public static final String HINT =
       "[Hint: finish JDBC work in the method, and return void. Do not block() on R2DBC work, which commits separately, so that a retry applies it twice; for that, "
           + SAFE_FORM

@@ -5,12 +5,16 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /**
- * Recognizes the requests of a {@code ReplyingKafkaTemplate}. Only the stack can prove one: the
- * names of its headers can be changed, and forwarded records have them too.
+ * Recognizes the requests of a {@code ReplyingKafkaTemplate} by searching the call stack. Headers
+ * cannot prove that a record is a request: their names can be changed, and forwarded records have
+ * them too.
  */
 public final class Requests {
 
-  /** A template is about 12 frames away, and more with the application's post-processors. */
+  /**
+   * How many stack frames are searched. A template is about 12 frames away, and more with the
+   * application's post-processors.
+   */
   private static final int TEMPLATE_DEPTH = 42;
 
   private static final Set<String> TRACE_HEADERS =
@@ -19,7 +23,10 @@ public final class Requests {
 
   private Requests() {}
 
-  /** Saves the slow search of the stack if none of the record's headers can be a correlation ID. */
+  /**
+   * Runs a send. If none of the record's headers can be a correlation ID, {@link #isSending} skips
+   * its slow search of the stack during that send.
+   */
   public static <T> T send(Stream<String> headers, Callable<T> send) throws Exception {
     boolean outer = IS_POSSIBLE.get();
     try {

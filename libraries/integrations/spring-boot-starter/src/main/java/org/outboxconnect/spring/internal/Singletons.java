@@ -9,7 +9,8 @@ public final class Singletons {
   private Singletons() {}
 
   /**
-   * Omits a bean that is not usable yet, for example without a request, a tenant or its database.
+   * Whether any singleton of the type passes the test. It skips a bean that is not usable yet, for
+   * example because it needs a request, a tenant or its database.
    */
   public static <T> boolean anyMatch(ListableBeanFactory beans, Class<T> type, Predicate<T> test) {
     for (String name : beans.getBeanNamesForType(type, false, false)) {

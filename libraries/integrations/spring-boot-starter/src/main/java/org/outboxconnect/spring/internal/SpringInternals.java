@@ -16,10 +16,16 @@ import org.springframework.util.ReflectionUtils;
  */
 public enum SpringInternals {
   ROUTER_TARGET("jdbc.datasource.lookup.AbstractRoutingDataSource", "determineTargetDataSource()"),
-  /** A replacement holder would not share the rollback-only flag with the original. */
+  /**
+   * Replaces the connection in an existing holder. A new holder would not share the rollback-only
+   * flag with the original.
+   */
   SET_CONNECTION("jdbc.datasource.ConnectionHolder", "setConnection(Connection)"),
   MANAGER_NAME("transaction.interceptor.TransactionAspectSupport", "transactionManagerBeanName"),
-  /** The public API binds the session to its own proxies, and does not return it. */
+  /**
+   * Returns the session of a MongoDB transaction. The public API binds the session to its own
+   * proxies, and does not return it.
+   */
   MONGO_SESSION("data.mongodb.MongoResourceHolder", "getSession()"),
   TEMPLATE_ROUTES("kafka.core.RoutingKafkaTemplate", "factoryMatchers"),
   PRODUCER_SETTINGS("kafka.core.DefaultKafkaProducerFactory", "getProducerConfigs()"),
@@ -42,14 +48,14 @@ public enum SpringInternals {
     this.member = member;
   }
 
-  /** For a hook that is missing, or that the framework no longer calls. */
+  /** Creates the exception for a hook that is missing, or that the framework no longer calls. */
   public static IllegalStateException broken(String hook) {
     return new IllegalStateException(
         "The starter's hook [%s] does not work with this version of Spring or Hibernate. [Hint: use the versions of a Spring Boot release that docs/compatibility.md lists]"
             .formatted(hook));
   }
 
-  /** Throws, with the member's name, if it does not exist. */
+  /** Checks that the member exists, and otherwise throws an exception that names it. */
   public void verify() {
     var unused = resolved();
   }

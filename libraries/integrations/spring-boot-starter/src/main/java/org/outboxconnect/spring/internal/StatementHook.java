@@ -54,7 +54,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   /** What runs before a statement. */
   @FunctionalInterface
   public interface Action {
-    /** The connection's own statements do not call the action again. */
+    /** Runs before a statement. Statements on the given connection do not call the action again. */
     void before(Connection connection) throws SQLException;
   }
 
@@ -65,7 +65,8 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Does nothing unless the manager's current transaction has a connection of this data source.
+   * Installs the action in the manager's current transaction. It does nothing unless that
+   * transaction has a connection of this data source.
    *
    * @param runsEarly whether to run the action now if Hibernate already has its connection, because
    *     the statements in its {@code doWork} are not seen
@@ -88,7 +89,10 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     }
   }
 
-  /** Throws if statements would pass unseen. With Hibernate, it runs one query in each database. */
+  /**
+   * Checks that the hook works, and throws if it would miss statements. With Hibernate, it runs one
+   * query in each database.
+   */
   public static void verify(ListableBeanFactory beans) {
     SpringInternals.SET_CONNECTION.verify();
     if (HAS_HIBERNATE) {
@@ -125,7 +129,10 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     }
   }
 
-  /** The manager returns the connection to its data source, which may compare it by identity. */
+  /**
+   * Disables the hook and restores the original connection. The manager returns that connection to
+   * its data source, which may compare it by identity.
+   */
   @Override
   public void afterCompletion(int status) {
     hasEnded = true;
@@ -134,13 +141,19 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     }
   }
 
-  /** Reverses the order of installation, so that the first hook restores last. */
+  /**
+   * Orders the hooks in reverse order of installation, so that the first hook restores its
+   * connection last.
+   */
   @Override
   public int getOrder() {
     return order;
   }
 
-  /** Hibernate does not use Spring's holder. Only this class needs it on the class path. */
+  /**
+   * Runs the hook before Hibernate's statements, which do not use Spring's connection holder. Only
+   * this class needs Hibernate on the class path.
+   */
   private static final class HibernateStatements implements SessionEventListener {
     private static final long serialVersionUID = 1L;
 
@@ -189,7 +202,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
             hook.fire();
           }
         } catch (SQLException broken) {
-          // The application's first statement reports it.
+          // Ignore the failure, because the application's first statement reports it.
         }
       }
     }

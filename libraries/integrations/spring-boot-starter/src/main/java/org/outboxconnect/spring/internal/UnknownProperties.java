@@ -31,14 +31,14 @@ public final class UnknownProperties implements SmartInitializingSingleton {
 
   private final ConfigurableApplicationContext context;
 
-  /** Does not read the properties yet. */
+  /** Creates the check, which reads the properties only after all singletons have been created. */
   public UnknownProperties(ConfigurableApplicationContext context) {
     this.context = context;
   }
 
   @Override
   public void afterSingletonsInstantiated() {
-    // Lazy initialization may not have bound them yet.
+    // Create the properties beans, because with lazy initialization they may not be bound yet.
     for (String name : context.getBeanNamesForAnnotation(ConfigurationProperties.class)) {
       if (name.startsWith("outbox")) {
         context.getBean(name);
@@ -53,7 +53,8 @@ public final class UnknownProperties implements SmartInitializingSingleton {
     Set<String> unknown = new TreeSet<>();
     for (ConfigurationPropertySource source :
         ConfigurationPropertySources.get(context.getEnvironment())) {
-      // Variables such as OUTBOX_DB_PASSWORD, and system properties, may be for other programs.
+      // Among environment variables and system properties, report only names in the starter's own
+      // groups. Others, such as OUTBOX_DB_PASSWORD, may be for other programs.
       boolean isEnvironment =
           source.getUnderlyingSource() instanceof PropertySource<?> raw
               && raw.getName().startsWith("system");
