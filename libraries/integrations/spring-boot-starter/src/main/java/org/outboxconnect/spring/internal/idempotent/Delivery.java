@@ -14,8 +14,9 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One call of a container's listener. It shows the records to the advice, and keeps the method's
- * acknowledgment from preceding the commit. The method may acknowledge from any thread.
+ * One call of a container's listener. It gives {@link InboxAdvice} access to the records, and
+ * delays the method's acknowledgment until after the commit. The method may acknowledge from any
+ * thread.
  */
 final class Delivery implements Acknowledgment, TransactionSynchronization {
   private static final ThreadLocal<@Nullable Delivery> CURRENT = new ThreadLocal<>();
@@ -24,12 +25,14 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
 
   private final Poll poll;
 
-  /** What a filter has made of the poll. It can drop, reorder and replace records. */
+  /** The records of the poll after filtering. A filter can drop, reorder and replace records. */
   final List<? extends ConsumerRecord<?, ?>> records;
 
   private final @Nullable Acknowledgment target;
 
-  /** What the method was given, to which its indexes refer. */
+  /**
+   * The records that the method was given. The indexes that the method passes refer to this list.
+   */
   List<? extends ConsumerRecord<?, ?>> given = List.of();
 
   boolean isInMethod;
@@ -43,9 +46,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   private @Nullable Runnable afterCallbacks;
 
   /**
-   * What the container has passed.
+   * The records that the container has passed to its listener.
    *
-   * @param records in the order in which the error handler commits them
+   * @param records the records, in the order in which the error handler commits them
    * @param indexed the container's list, which a filter can change, and to which a partial
    *     acknowledgment refers
    */
@@ -95,12 +98,18 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     }
   }
 
-  /** What the listener gets; null unless the container's ack mode is manual. */
+  /**
+   * Returns the acknowledgment to pass to the listener; null unless the container's ack mode is
+   * manual.
+   */
   @Nullable Acknowledgment acknowledgment() {
     return target == null ? null : this;
   }
 
-  /** A retrying interceptor can call the method several times. */
+  /**
+   * Resets the state for a new call of the method, which a retrying interceptor can call several
+   * times.
+   */
   synchronized void begin() {
     isInTransaction = true;
     isRejected = false;
@@ -117,16 +126,16 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * If the transaction commits, the action gets that number before the container gets an
-   * acknowledgment.
+   * Sets the action that runs before a late acknowledgment is passed to the container. It gets the
+   * number of acknowledged records, and runs only if the transaction commits.
    */
   synchronized void beforeLateAcknowledgment(IntConsumer action) {
     recordLate = action;
   }
 
   /**
-   * If the transaction commits, the action runs when the listener ends, before the container gets
-   * an acknowledgment. No other thread can acknowledge meanwhile.
+   * Sets the action that runs when the listener ends, before the container gets an acknowledgment.
+   * It runs only if the transaction commits, and no other thread can acknowledge meanwhile.
    */
   synchronized void afterCallbacks(Runnable action) {
     afterCallbacks = action;
@@ -136,7 +145,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     return new RecordPosition(record.topic(), record.partition(), record.offset());
   }
 
-  /** The polled records that precede all of these. */
+  /** Returns the positions of the polled records that precede all records in {@code later}. */
   Set<RecordPosition> polledBefore(List<? extends ConsumerRecord<?, ?>> later) {
     Set<RecordPosition> ends = later.stream().map(Delivery::positionOf).collect(Collectors.toSet());
     return poll.records.stream()
@@ -203,7 +212,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * A callback of the commit still holds its connection, so late rows wait for the listener's end.
+   * Passes an acknowledgment to the container, or defers it while the transaction is open. If late
+   * inbox rows must be written, it also waits for the listener's end, because a callback of the
+   * commit still holds its connection.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);
@@ -241,7 +252,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     }
   }
 
-  /** The rollback also undoes the records before the index, so all have to come again. */
+  /**
+   * Rejects the whole batch, whatever the index. The rollback also undoes the records before the
+   * index, so all of them must be redelivered.
+   */
   @Override
   public synchronized void nack(int index, Duration sleep) {
     if (target != null) {

@@ -48,7 +48,9 @@ final class IdempotentContainer {
   final AbstractMessageListenerContainer<?, ?> container;
   final Map<Method, InboxBinding> bindings;
 
-  /** Null unless this container reads a retry or dead-letter topic. */
+  /**
+   * The listener's main container if this one reads a retry or dead-letter topic; otherwise null.
+   */
   final @Nullable IdempotentContainer main;
 
   /** The application's listener, without the proxy of an advice chain. */
@@ -72,7 +74,10 @@ final class IdempotentContainer {
     return unproxied(requireNonNull(container.getContainerProperties().getMessageListener()));
   }
 
-  /** The container applies its advice chain again to each listener that it is given. */
+  /**
+   * Removes the proxy of the container's advice chain from a listener. The container applies that
+   * chain again to each listener that it is given.
+   */
   private Object unproxied(Object listener) {
     ContainerProperties properties = container.getContainerProperties();
     return listener instanceof Advised proxy
@@ -108,7 +113,10 @@ final class IdempotentContainer {
     container.getContainerProperties().setMessageListener(installed);
   }
 
-  /** False if the application has replaced the listener since. Retry topics wrap it later. */
+  /**
+   * Whether the container still has the installed listener; false if the application has replaced
+   * it. It may be inside the adapter that retry topics add later.
+   */
   boolean isInstalled() {
     return listener().equals(installed)
         || (listener() instanceof KafkaBackoffAwareMessageListenerAdapter<?, ?> retrying
@@ -124,7 +132,7 @@ final class IdempotentContainer {
     return isBatch;
   }
 
-  /** Null for a method of another listener. */
+  /** Returns the binding of the called method; null for a method of another listener. */
   @Nullable InboxBinding bindingOf(MethodInvocation call) {
     InboxBinding binding = bindings.get(call.getMethod());
     return binding != null
@@ -134,7 +142,10 @@ final class IdempotentContainer {
                 call.getMethod(), requireNonNull(call.getThis()).getClass()));
   }
 
-  /** A forwarded record can carry the original headers of another listener's topic. */
+  /**
+   * Returns where a record was first delivered. Its retry headers count only if they name a topic
+   * of the main container, because a forwarded record can carry those of another listener's topic.
+   */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
     return main != null && retried != null && main.reads(retried.topic())
@@ -147,7 +158,7 @@ final class IdempotentContainer {
     return pattern == null ? topics().contains(topic) : pattern.matcher(topic).matches();
   }
 
-  /** Empty for a pattern. */
+  /** Returns the topics that the container names; empty if it subscribes to a pattern. */
   List<String> topics() {
     ContainerProperties properties = container.getContainerProperties();
     return Stream.concat(
@@ -173,7 +184,10 @@ final class IdempotentContainer {
     return settings;
   }
 
-  /** A container without a group is checked like a group without offsets. */
+  /**
+   * Returns a reader for each of the container's SQL inboxes, for pruning to check. A container
+   * without a group is checked like a group without offsets.
+   */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();
     Map<String, Object> settings = settings();

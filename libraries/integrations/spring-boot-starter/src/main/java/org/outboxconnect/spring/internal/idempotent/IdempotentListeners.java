@@ -89,7 +89,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     return super.postProcessAfterInitialization(bean, name);
   }
 
-  /** Spring Kafka calls it for each {@code @KafkaListener} of the bean that was just processed. */
+  /**
+   * Adds the container post-processor to a listener that has {@link Idempotent} methods. Spring
+   * Kafka calls it for each {@code @KafkaListener} of the bean that was just processed.
+   */
   @Override
   public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement element) {
     isEnhancing = true;
@@ -116,7 +119,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     requireDistinctIds(methods);
     methods.forEach(each -> claimed.add(each.method));
-    // Spring Kafka asks again for each method that this one overrides.
+    // Register each post-processor only once, because Spring Kafka asks again for each method that
+    // this one overrides.
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),
@@ -146,8 +150,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * The containers exist now, and none has started. Unlike an event, this never comes from a child
-   * context.
+   * Checks the listeners at a time when their containers exist, and none has started. Unlike an
+   * application event, this call never comes from a child context.
    */
   @Override
   public void start() {
@@ -170,7 +174,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     return Integer.MIN_VALUE;
   }
 
-  /** Without the enhancer, a method would run without its inbox. */
+  /**
+   * Checks that Spring Kafka has passed every {@link Idempotent} listener to this enhancer.
+   * Otherwise the method would run without its inbox.
+   */
   private void requireEnhanced() {
     List<IdempotentMethod> missed;
     synchronized (lastFound) {
@@ -208,7 +215,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
   }
 
-  /** Gets the main container first, and then those of its retry topics, which share its inbox. */
+  /**
+   * Installs the inbox in the containers of one listener. It gets the main container first, and
+   * then those of the retry topics, which share that inbox.
+   */
   private final class Listener
       implements ContainerPostProcessor<
           Object, Object, AbstractMessageListenerContainer<Object, Object>> {
@@ -273,7 +283,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     return checks.reported();
   }
 
-  /** Its handler applies nothing, and its topic may keep records for ever. */
+  /**
+   * Whether the container reads the dead-letter topic of a retry chain. Pruning ignores such a
+   * container, because its handler applies nothing, and its topic may keep records forever.
+   */
   private boolean readsDeadLetters(IdempotentContainer each) {
     String mainId = each.container.getMainListenerId();
     return mainId != null

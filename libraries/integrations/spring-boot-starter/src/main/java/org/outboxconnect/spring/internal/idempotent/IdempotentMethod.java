@@ -45,7 +45,10 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
-/** An {@link Idempotent} method. Creating it refuses whatever could lose or repeat an effect. */
+/**
+ * A validated {@link Idempotent} method. The constructor refuses any declaration that could lose or
+ * repeat an effect.
+ */
 final class IdempotentMethod {
   private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
   private static final Pattern VARIABLE = Pattern.compile("'[^']*'|#(\\w+)");
@@ -92,7 +95,10 @@ final class IdempotentMethod {
     }
   }
 
-  /** False for a {@code @KafkaHandler} whose class is not a listener. */
+  /**
+   * Whether the method has a listener container. It is false for a {@code @KafkaHandler} whose
+   * class is not a listener.
+   */
   boolean hasContainer() {
     return Stream.of(method, beanClass)
         .anyMatch(
@@ -169,7 +175,10 @@ final class IdempotentMethod {
     }
   }
 
-  /** Only lists can be given without the duplicates. */
+  /**
+   * Refuses a batch method that does not take its batch as lists, because duplicates can be removed
+   * only from lists.
+   */
   void requireLists() {
     List<Class<?>> types = List.of(method.getParameterTypes());
     if (types.stream()
@@ -202,7 +211,9 @@ final class IdempotentMethod {
     return manager;
   }
 
-  /** The value of {@link Idempotent#id}; null if it has none. */
+  /**
+   * Evaluates {@link Idempotent#id} for the arguments; null if the method declares no expression.
+   */
   @Nullable String idOf(@Nullable Object[] arguments) {
     if (id == null) {
       return null;

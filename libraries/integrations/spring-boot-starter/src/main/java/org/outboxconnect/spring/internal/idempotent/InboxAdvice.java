@@ -17,7 +17,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Runs inside the method's transaction, writes the inbox rows, and omits the duplicates. */
 final class InboxAdvice implements MethodInterceptor {
 
-  /** A call that does not come from the method's container has no record, and passes. */
+  /**
+   * Calls the method with the records that are new. A call that does not come from the method's
+   * container has no record, and proceeds unchanged.
+   */
   @Override
   public @Nullable Object invoke(MethodInvocation call) throws Throwable {
     Delivery delivery = Delivery.current();
@@ -32,8 +35,8 @@ final class InboxAdvice implements MethodInterceptor {
     try {
       return applyNew(call, delivery, binding);
     } catch (Throwable failure) {
-      // After a checked exception, Spring would commit the inbox row, and the retry would be
-      // skipped.
+      // Roll back after any exception. After a checked one, Spring would commit the inbox row, and
+      // the retry would be skipped.
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
       delivery.records.stream()
           .findFirst()
@@ -78,7 +81,8 @@ final class InboxAdvice implements MethodInterceptor {
       delivery.acknowledge();
       return null;
     }
-    // Always copies, because a method may sort or empty its list.
+    // Pass copies of the lists even if there are no duplicates, because a method may sort or empty
+    // its list.
     for (int i = 0; isBatch && i < arguments.length; i++) {
       arguments[i] = arguments[i] instanceof List<?> list ? select(list, fresh) : arguments[i];
     }
@@ -91,7 +95,7 @@ final class InboxAdvice implements MethodInterceptor {
     return result;
   }
 
-  /** Returns the indexes of the records of which no ID was known. */
+  /** Writes the IDs to the inbox, and returns the indexes of the records that had no known ID. */
   private static int[] recordNew(InboxBinding binding, List<List<UUID>> ids) {
     List<InboxOutcome> outcomes =
         binding.inbox().record(ids.stream().flatMap(List::stream).toList());
@@ -108,7 +112,7 @@ final class InboxAdvice implements MethodInterceptor {
   }
 
   private static <T> List<T> select(List<T> all, int[] indexes) {
-    List<T> indexed = new ArrayList<>(all); // the container's is linked
+    List<T> indexed = new ArrayList<>(all); // the container passes a linked list
     List<T> selected = new ArrayList<>(indexes.length);
     IntStream.of(indexes).forEach(index -> selected.add(indexed.get(index)));
     return selected;

@@ -36,7 +36,7 @@ import org.springframework.util.ClassUtils;
 /**
  * The inbox of one method under one consumer name.
  *
- * @param replays says which replays address that name
+ * @param replays decides which replays address that consumer name
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -54,7 +54,10 @@ record InboxBinding(
   private static final String MONGO_MANAGER =
       "org.springframework.data.mongodb.MongoTransactionManager";
 
-  /** Installs the inbox in the database of the method's transaction manager. */
+  /**
+   * Binds a method to the inbox in the database of its transaction manager, and installs that inbox
+   * if necessary.
+   */
   static InboxBinding of(
       IdempotentMethod method,
       @Nullable String group,
@@ -144,7 +147,8 @@ record InboxBinding(
     String key = method.idOf(arguments);
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
-    // Duplicates by a business key may differ, but they go to one method.
+    // Watch for an ID that different records reuse. With a business key, compare the method instead
+    // of the content, because duplicates may differ but go to the same method.
     reused.note(
         ids.get(0),
         key == null ? checksum(record) : method.method.hashCode(),
@@ -161,7 +165,11 @@ record InboxBinding(
     return ids.stream().map(id -> replays.idFor(id, replay)).toList();
   }
 
-  /** A mirror has other offsets, so a position could match another record of the original. */
+  /**
+   * Returns a record's ID under one name of its topic, from its business key, its event ID or its
+   * position. A position always uses the topic that was read: a mirror has other offsets, so its
+   * position could match another record of the original topic.
+   */
   private static UUID idIn(
       String topic, @Nullable String key, ConsumerRecord<?, ?> record, Origin origin) {
     UUID id =
@@ -188,7 +196,10 @@ record InboxBinding(
         hash(record.value()));
   }
 
-  /** The hash code of any other class may differ between two copies. */
+  /**
+   * Hashes a key or value that is a byte array, string, number or UUID. It returns 0 for any other
+   * class, whose hash code may differ between two copies.
+   */
   private static int hash(@Nullable Object content) {
     if (content instanceof byte[] bytes) {
       return Arrays.hashCode(bytes);

@@ -23,7 +23,7 @@ import org.springframework.kafka.listener.adapter.FilteringBatchMessageListenerA
 import org.springframework.kafka.listener.adapter.RecordFilterStrategy;
 import org.springframework.kafka.support.Acknowledgment;
 
-/** Wrap each call of a container's listener in a {@link Delivery}. */
+/** Adapters that wrap each call of a container's listener in a {@link Delivery}. */
 final class ListenerAdapters {
   private static final ThreadLocal<@Nullable Poll> UNFILTERED = new ThreadLocal<>();
 
@@ -40,7 +40,10 @@ final class ListenerAdapters {
         : new ForRecords((MessageListener<Object, Object>) listener, container);
   }
 
-  /** It can come from the method, or from its {@code KafkaListenerErrorHandler}. */
+  /**
+   * Finds a {@code BatchListenerFailedException} in a chain of causes; null if there is none. It
+   * can come from the method, or from its {@code KafkaListenerErrorHandler}.
+   */
   private static @Nullable BatchListenerFailedException partialFailure(
       @Nullable Throwable failure) {
     return failure == null || failure instanceof BatchListenerFailedException
@@ -69,7 +72,7 @@ final class ListenerAdapters {
     }
   }
 
-  /** Puts the delivery behind the filter, which can return another list. */
+  /** Runs the filter before the {@link Delivery} is created, because it can return another list. */
   private static final class FilteredBatches
       extends FilteringBatchMessageListenerAdapter<Object, Object> {
     @SuppressWarnings("unchecked")
@@ -129,8 +132,8 @@ final class ListenerAdapters {
         if (failed == null) { // the whole batch has failed
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
-        // The error handler commits the offsets before the failed record, whose effects were rolled
-        // back with it.
+        // Apply the records before the failed one again. Their effects were rolled back with it,
+        // but the error handler commits their offsets.
         applyAgain(records, delivery.polledBefore(List.of(failed)), acknowledgment, consumer);
         throw new ListenerExecutionFailedException(
             e.getMessage(),
@@ -162,7 +165,8 @@ final class ListenerAdapters {
   }
 
   /**
-   * For a call that is not the container's. A {@code nack} is unsupported, and so fails the call.
+   * An acknowledgment that does nothing, for a call that does not come from the container. A {@code
+   * nack} is unsupported, and so fails the call.
    */
   static class Ignored implements Acknowledgment {
     @Override
@@ -172,6 +176,9 @@ final class ListenerAdapters {
     public void acknowledge(int index) {}
   }
 
-  /** For the records before a failed or rejected one, which Spring Kafka takes as acknowledged. */
+  /**
+   * The acknowledgment for the records before a failed or rejected one. They count as acknowledged,
+   * because Spring Kafka treats them so.
+   */
   static final class Implied extends Ignored {}
 }

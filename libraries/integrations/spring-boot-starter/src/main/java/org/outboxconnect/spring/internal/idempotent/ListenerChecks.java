@@ -25,7 +25,9 @@ final class ListenerChecks {
     this.beans = beans;
   }
 
-  /** Checks some containers, also against all others. */
+  /**
+   * Checks the settings of {@code some} containers, and their conflicts with {@code all} others.
+   */
   void check(List<IdempotentContainer> some, List<IdempotentContainer> all) {
     Set<String> problems = new LinkedHashSet<>();
     for (IdempotentContainer each : some) {
@@ -48,7 +50,10 @@ final class ListenerChecks {
     }
   }
 
-  /** A child context inherits no post-processor, so nothing there reads the annotation. */
+  /**
+   * Reports the {@link Idempotent} beans of a child context that lacks the starter. A child context
+   * inherits no post-processor, so nothing there reads the annotation.
+   */
   void checkChild(ListableBeanFactory child) {
     if (child.getBeanNamesForType(IdempotentListeners.class, false, false).length == 0
         && child.getBeanNamesForType(KafkaListenerAnnotationBeanPostProcessor.class, false, false)

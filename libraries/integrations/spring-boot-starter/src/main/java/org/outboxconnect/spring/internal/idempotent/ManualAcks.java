@@ -31,9 +31,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Under manual acknowledgment, only acknowledged records have inbox rows. The method's writes
- * commit either way: it may acknowledge later, or only every nth record, and a rollback would then
- * lose them.
+ * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The method's
+ * writes commit either way: it may acknowledge later, or only every nth record, and a rollback
+ * would then lose them.
  *
  * <p>When the method returns without acknowledging, a transaction callback may still do so. The row
  * must then commit with the effect, or a crash after the commit would repeat that effect. So if the
@@ -43,12 +43,18 @@ import org.springframework.transaction.support.TransactionTemplate;
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
 
-  /** These register callbacks for their own resources, which never acknowledge. */
+  /**
+   * Matches the classes of frameworks whose transaction callbacks only manage their own resources,
+   * and never acknowledge.
+   */
   private static final Pattern FRAMEWORKS =
       Pattern.compile(
           "(org\\.outboxconnect\\.(spring\\.internal|test)|org\\.(springframework|hibernate|mybatis|jooq)|io\\.micrometer)\\..*");
 
-  /** Spring's callback for a {@code @TransactionalEventListener}, which is the application's. */
+  /**
+   * The package of Spring's callback for a {@code @TransactionalEventListener}. That callback runs
+   * the application's code, and so may acknowledge.
+   */
   private static final String EVENT_LISTENERS = "org.springframework.transaction.event.";
 
   private final IdempotentMethod method;
@@ -57,8 +63,9 @@ final class ManualAcks {
   private final boolean takesAcknowledgment;
 
   /**
-   * A method may take the headers for another purpose, never acknowledge, and rely on its rows
-   * alone. So it keeps them, except under {@code outbox.strict}.
+   * Whether the inbox rows of unacknowledged records are removed. A method that gets the
+   * acknowledgment only among its headers keeps them, except under {@code outbox.strict}. It may
+   * take the headers for another purpose, never acknowledge, and rely on its rows alone.
    */
   private final boolean removesRows;
 
@@ -93,7 +100,10 @@ final class ManualAcks {
             && table.deniesRemoval();
   }
 
-  /** Spring Kafka also puts the acknowledgment among the headers of each message. */
+  /**
+   * Whether a parameter receives the message headers, among which Spring Kafka also puts the
+   * acknowledgment.
+   */
   private static boolean carriesHeaders(MethodParameter parameter) {
     ResolvableType type = ResolvableType.forMethodParameter(parameter);
     Class<?> single = type.asCollection().getGeneric().resolve(type.toClass());
@@ -102,7 +112,7 @@ final class ManualAcks {
             .anyMatch(carrier -> carrier.isAssignableFrom(single));
   }
 
-  /** Why every record keeps its row instead. */
+  /** Returns the problem, if any, that makes even unacknowledged records keep their inbox rows. */
   Optional<String> obstacle() {
     if (!takesAcknowledgment) {
       return Optional.of(
@@ -115,8 +125,9 @@ final class ManualAcks {
   }
 
   /**
-   * Call it in the transaction when the method has returned, with the IDs of each record that it
-   * was given.
+   * Removes the inbox rows of unacknowledged records, now or after the transaction's callbacks.
+   * Call it in the transaction when the method has returned, with the IDs of each record that the
+   * method was given.
    */
   void omitUnacknowledged(Delivery delivery, List<List<UUID>> ids) {
     int acknowledged = delivery.acknowledged();
@@ -144,7 +155,10 @@ final class ManualAcks {
     }
   }
 
-  /** The method has caught an SQL error, which has aborted its transaction. */
+  /**
+   * Handles a transaction that is aborted because the method has caught an SQL error. It rolls back
+   * a single record, and fails a batch at its first unacknowledged record.
+   */
   private static void rollBack(List<List<UUID>> ids, int acknowledged) {
     if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
@@ -162,7 +176,10 @@ final class ManualAcks {
                 name -> name.startsWith(EVENT_LISTENERS) || !FRAMEWORKS.matcher(name).matches());
   }
 
-  /** Runs when the transaction has committed, and its callbacks have had their turn. */
+  /**
+   * Removes the rows of the records that are still unacknowledged, in a new transaction. It runs
+   * when the method's transaction has committed, and its callbacks have run.
+   */
   private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
     // A nack in a callback comes too late for a rollback, so the records before it stay applied.
     int acknowledged = Math.max(delivery.acknowledged(), delivery.beforeRejected().size());
@@ -185,7 +202,10 @@ final class ManualAcks {
     }
   }
 
-  /** With a routing data source, the tenant of the method's transaction may no longer be set. */
+  /**
+   * Removes inbox rows, and throws if this database has none of them. With a routing data source,
+   * the tenant of the method's transaction may no longer be set.
+   */
   private void removeExisting(List<UUID> ids) {
     if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {
       throw new IncorrectUpdateSemanticsDataAccessException("The rows are in another database");
@@ -206,7 +226,10 @@ final class ManualAcks {
     }
   }
 
-  /** A tenant's privileges are unknown at start. The retry after a denial keeps its row. */
+  /**
+   * Removes inbox rows, and returns false if the transaction has failed. It remembers a denial,
+   * because a tenant's privileges are unknown at start. The retry after a denial keeps its row.
+   */
   private boolean remove(List<UUID> ids) {
     try {
       return inbox.remove(ids);
@@ -224,8 +247,9 @@ final class ManualAcks {
   }
 
   /**
-   * Inside another transaction, it could wait for that one's row or connection. A failure must not
-   * prevent the acknowledgment.
+   * Writes the inbox rows of records that were acknowledged late, in a new transaction. It does
+   * nothing inside another transaction, where it could wait for that one's row or connection. A
+   * failure is only logged, because it must not prevent the acknowledgment.
    */
   private void recordLate(List<UUID> ids) {
     try {

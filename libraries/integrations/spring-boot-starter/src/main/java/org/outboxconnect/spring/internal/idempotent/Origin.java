@@ -14,7 +14,7 @@ record Origin(String topic, int partition, long offset, long timestamp) {
     return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
   }
 
-  /** From the headers that a record gets when it moves to a retry topic. */
+  /** Reads the origin from the headers that a record gets when it moves to a retry topic. */
   static Origin ofRetry(ConsumerRecord<?, ?> record) {
     return new Origin(
         header(record, KafkaHeaders.ORIGINAL_TOPIC)

@@ -13,8 +13,8 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
- * Finds listeners that hide records from each other. An identity contains its topic, so a shared
- * name alone is harmless.
+ * Finds listeners that hide records from each other by sharing a group or inbox name. A record's
+ * identity contains its topic, so a shared name is harmless without a shared topic.
  */
 final class SharedNames {
   private static final Pattern FIXED_START = Pattern.compile("\\^?([\\w.-]*)(?![?*{])");
@@ -23,7 +23,10 @@ final class SharedNames {
 
   private SharedNames() {}
 
-  /** Each completes a sentence that begins with the method. */
+  /**
+   * Returns a method's conflicts with other listeners. Each completes a sentence that begins with
+   * the method's name.
+   */
   static List<String> of(
       IdempotentContainer own,
       InboxBinding binding,
@@ -66,7 +69,10 @@ final class SharedNames {
         || other.topics().stream().flatMap(ours::namesOf).anyMatch(own::reads);
   }
 
-  /** What every match begins with. A dot stands for any character. */
+  /**
+   * Returns the prefix with which every match of a pattern begins. A dot in it stands for any
+   * character.
+   */
   private static String startOf(Pattern pattern) {
     Matcher start = FIXED_START.matcher(pattern.pattern().replace("\\.", "."));
     return pattern.flags() == 0 && !pattern.pattern().contains("|") && start.lookingAt()

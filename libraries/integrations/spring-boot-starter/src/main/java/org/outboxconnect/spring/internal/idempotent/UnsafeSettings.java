@@ -25,9 +25,9 @@ import org.springframework.kafka.listener.adapter.RecordMessagingMessageListener
 import org.springframework.transaction.interceptor.TransactionInterceptor;
 
 /**
- * Finds what could commit an inbox row although the listener's work is incomplete. Only what {@code
- * ListenerModesIT} or {@code IdempotentIT} runs is accepted, so a property or adapter of a later
- * Spring Kafka is reported.
+ * Finds the settings that could commit an inbox row although the listener's work is incomplete. It
+ * accepts only the properties and adapters that {@code ListenerModesIT} or {@code IdempotentIT}
+ * tests, so those of a later Spring Kafka are reported.
  */
 final class UnsafeSettings {
   private static final Set<String> PROVEN_PROPERTIES =
@@ -69,7 +69,10 @@ final class UnsafeSettings {
 
   private UnsafeSettings() {}
 
-  /** Each completes a sentence that begins with the method. */
+  /**
+   * Returns the problems of a method's settings. Each completes a sentence that begins with the
+   * method's name.
+   */
   static List<String> of(
       IdempotentContainer hooked, InboxBinding binding, ListableBeanFactory beans) {
     ContainerProperties properties = hooked.container.getContainerProperties();
