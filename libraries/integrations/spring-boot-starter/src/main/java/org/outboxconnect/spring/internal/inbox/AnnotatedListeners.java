@@ -80,7 +80,8 @@ final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifec
           method -> AnnotatedElementUtils.findMergedAnnotation(method, InboxEventListener.class);
       found.putAll(MethodIntrospector.selectMethods(type, lookup));
     } catch (IllegalStateException | LinkageError unresolvable) {
-      // A library's bean may refer to optional classes. Spring's event listeners skip it too.
+      // Skip the bean, as Spring's event listeners do. A library's bean may refer to optional
+      // classes.
       LogFactory.getLog(getClass()).debug("Cannot inspect bean " + beanName, unresolvable);
     }
     found.forEach(

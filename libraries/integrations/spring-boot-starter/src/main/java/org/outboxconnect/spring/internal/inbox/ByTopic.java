@@ -6,7 +6,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.outboxconnect.client.consumer.InboxMessage;
 
-/** The listeners of one group, which share a dead-letter topic, for a redrive. */
+/**
+ * Passes each message of a redrive to the listeners of its topic. The subscriptions belong to one
+ * group, and so share a dead-letter topic.
+ */
 record ByTopic(List<Subscription> subscriptions) implements Dispatch {
 
   private Dispatch of(InboxMessage message) {

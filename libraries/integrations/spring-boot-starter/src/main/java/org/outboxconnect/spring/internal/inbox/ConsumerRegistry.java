@@ -47,7 +47,10 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   private final Map<String, InboxListener> listeners = new ConcurrentHashMap<>();
   private final List<ManagedConsumer> consumers = new CopyOnWriteArrayList<>();
 
-  /** {@code storage} tells each consumer where its inbox and its stored payloads are. */
+  /**
+   * Creates an empty registry. {@code storage} tells each consumer where its inbox and its stored
+   * payloads are.
+   */
   ConsumerRegistry(
       ListenerProperties properties,
       Consumer<InboxConsumer.Builder> storage,
@@ -136,8 +139,9 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   }
 
   /**
-   * The listener's attributes come before the policy. A deserializer's own exception comes before
-   * its wrapper, so that a rule for invalid payloads does not cover an outage of a schema registry.
+   * Decides what to do after a failure. The listener's attributes take precedence over the policy.
+   * A deserializer's own exception takes precedence over its wrapper, so that a rule for invalid
+   * payloads does not cover an outage of a schema registry.
    */
   static FailureAction action(
       Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {
@@ -172,7 +176,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     return springTransactions.isSame(first, second);
   }
 
-  /** For the test kit: the context of a consumer, or null. */
+  /** Returns the message context of a consumer, or null if it needs none. The test kit uses it. */
   @Nullable MessageContext context(Subscription subscription) {
     return contexts.of(subscription.dispatch());
   }
@@ -256,14 +260,14 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     return DeadLetters.redrive(builder(namesakes.get(0), "redrive", new ByTopic(namesakes)));
   }
 
-  /** Present if Micrometer is. */
+  /** Creates the metrics of a consumer. The bean exists if Micrometer is on the class path. */
   interface Metrics {
     InboxListener of(String consumer, Supplier<ConsumerState> state);
   }
 
-  /** Present if Micrometer Tracing is. */
+  /** Adds spans to a handler. The bean exists if Micrometer Tracing is on the class path. */
   interface Tracing {
-    /** Empty if the application has no tracer. */
+    /** Wraps a handler so that each call has a span; empty if the application has no tracer. */
     Optional<MessageHandler> around(String consumer, MessageHandler handler);
   }
 }

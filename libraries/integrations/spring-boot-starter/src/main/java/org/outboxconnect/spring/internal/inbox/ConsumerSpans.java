@@ -18,7 +18,10 @@ import org.springframework.beans.factory.ObjectProvider;
 /** Runs each handler call in a consumer span. */
 final class ConsumerSpans implements ConsumerRegistry.Tracing {
 
-  /** Longer than tracing back ends wait for the rest of a trace. */
+  /**
+   * The age above which an event starts a new trace that only links to the writer's. It is longer
+   * than tracing back ends wait for the rest of a trace.
+   */
   private static final Duration ONE_TRACE = Duration.ofMinutes(1);
 
   private static final Pattern TRACEPARENT =

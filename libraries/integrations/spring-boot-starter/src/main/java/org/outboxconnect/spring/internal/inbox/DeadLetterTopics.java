@@ -45,11 +45,11 @@ final class DeadLetterTopics {
     }
   }
 
-  /** Returns false if the request should be retried. */
+  /** Creates the topic unless it exists, and returns false if the request should be retried. */
   private static boolean tryToCreate(Admin admin, String topic) throws InterruptedException {
     try {
       if (!admin.listTopics().names().get().contains(topic)) {
-        // A dead letter must not expire before it is redriven.
+        // Use unlimited retention, because a dead letter must not expire before it is redriven.
         NewTopic wanted =
             new NewTopic(topic, Optional.of(1), Optional.empty())
                 .configs(Map.of("retention.ms", "-1"));

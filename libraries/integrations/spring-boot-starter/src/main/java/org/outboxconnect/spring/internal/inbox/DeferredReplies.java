@@ -27,7 +27,10 @@ final class DeferredReplies implements MethodInterceptor {
 
   private DeferredReplies() {}
 
-  /** A transactional template already commits after the database. */
+  /**
+   * Defers the replies of a listener. A transactional template is left unchanged, because it
+   * already commits after the database.
+   */
   static void install(MessagingMessageListenerAdapter<?, ?> adapter) {
     if (SpringInternals.REPLY_TEMPLATE.on(adapter) instanceof KafkaTemplate<?, ?> template
         && !template.isTransactional()) {

@@ -14,7 +14,10 @@ final class DeserializationFailure extends IllegalArgumentException {
     super(message, cause);
   }
 
-  /** The same without its cause, for a span. */
+  /**
+   * Returns a deserialization failure without its cause, for recording in a span. Any other failure
+   * is returned unchanged.
+   */
   static Throwable redact(Throwable failure) {
     if (!(failure instanceof DeserializationFailure)) {
       return failure;

@@ -6,17 +6,17 @@ import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageHandler;
 
-/** How the listeners of one consumer take a message. */
+/** Passes a message to the listeners of one consumer, and describes what they require. */
 interface Dispatch extends MessageHandler {
 
-  /** False if no listener takes it, so that it needs no inbox row. */
+  /** Whether any listener takes the message. If none does, it needs no inbox row. */
   default boolean handles(InboxMessage message) {
     return true;
   }
 
   /**
-   * Whether several threads may call the listeners. A Kafka listener's deserializers allow only
-   * one.
+   * Whether several threads may call the listeners. A Kafka listener's deserializers allow only one
+   * thread.
    */
   default boolean allowsParallelKeys() {
     return false;
@@ -28,7 +28,7 @@ interface Dispatch extends MessageHandler {
   /** The transaction for a message. */
   ListenerTransaction transaction(InboxMessage message);
 
-  /** What the listeners declare about a failure. */
+  /** Returns the action that the listeners declare for a failure, if any. */
   default Optional<FailureAction> action(InboxMessage message, Throwable failure) {
     return Optional.empty();
   }

@@ -16,7 +16,7 @@ import org.springframework.core.annotation.MergedAnnotations;
 /** The topics and event types that a listener method takes, and the class that each is read as. */
 final class EventRoutes {
 
-  /** A null type stands for every type. */
+  /** A topic and an event type. A null type stands for every type. */
   private record Route(String topic, @Nullable String type) {}
 
   private final Map<Route, Class<?>> classes = new LinkedHashMap<>();
@@ -25,8 +25,10 @@ final class EventRoutes {
   private final Function<String, RuntimeException> refuse;
 
   /**
+   * Derives the routes of a listener method, and refuses invalid ones.
+   *
    * @param parameter the class of the event parameter; {@code byte[]} if there is none
-   * @param refuse takes the rest of a sentence about the method
+   * @param refuse creates the exception from the rest of a sentence about the method
    */
   EventRoutes(
       Class<?> parameter,
@@ -58,7 +60,8 @@ final class EventRoutes {
     }
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
-      // Subtypes that share their supertype's name can only be told apart by the mapper.
+      // Read subtypes that inherit their event type as their supertype, because only the mapper can
+      // tell them apart.
       Class<?> readAs =
           event
               .flatMap(EventClass::typeInheritedFrom)
@@ -85,7 +88,10 @@ final class EventRoutes {
         .isPresent("com.fasterxml.jackson.annotation.JsonTypeInfo");
   }
 
-  /** A type name that siblings share would deliver their events as this class too. */
+  /**
+   * Refuses a parameter class that shares its inherited event type with a sibling class, whose
+   * events would be delivered as this class too.
+   */
   private void requireOwnType(Class<?> parameter, String declaredType, Subtypes subtypes) {
     EventClass event = EventClass.of(parameter).orElse(null);
     Class<?> owner = event == null ? null : event.typeInheritedFrom().orElse(null);
@@ -134,7 +140,7 @@ final class EventRoutes {
     return classes.keySet().stream().map(Route::topic).collect(Collectors.toSet());
   }
 
-  /** Null if the method does not take the message. */
+  /** Returns the class as which a message is read; null if the method does not take the message. */
   @Nullable Class<?> classOf(InboxMessage message) {
     Class<?> any = classes.get(new Route(message.topic(), null));
     String javaType = message.headers().get("__TypeId__"); // from a KafkaTemplate's JSON serializer
@@ -145,7 +151,10 @@ final class EventRoutes {
     return any != null ? any : classes.get(new Route(message.topic(), type));
   }
 
-  /** A type that one of these classes used to have, and that the other method reads as another. */
+  /**
+   * Finds a former event type of one of these classes that the other method reads as a different
+   * event class.
+   */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()
         .filter(

@@ -18,7 +18,7 @@ final class EventTime {
       try {
         return Optional.of(Instant.parse(header));
       } catch (DateTimeParseException otherFormat) {
-        // Another producer may use the same header name.
+        // Fall back to the event ID, because another producer may use the same header name.
       }
     }
     UUID id = message.id();

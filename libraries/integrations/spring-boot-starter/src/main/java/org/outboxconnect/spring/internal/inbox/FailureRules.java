@@ -7,12 +7,15 @@ import java.util.function.Function;
 import org.outboxconnect.client.consumer.FailureAction;
 import org.outboxconnect.spring.InboxEventListener;
 
-/** The exceptions that a listener's annotation names, and what each means. */
+/** Maps the exceptions that a listener's annotation names to their failure actions. */
 record FailureRules(Map<Class<?>, FailureAction> actions) {
 
   private static final int MAX_CAUSES = 20;
 
-  /** Calls {@code refuse} with the rest of a sentence if a class has two meanings. */
+  /**
+   * Reads the rules of an annotation. If a class has two actions, it calls {@code refuse} with the
+   * rest of a sentence about the method.
+   */
   static FailureRules of(InboxEventListener listener, Function<String, RuntimeException> refuse) {
     Map<Class<?>, FailureAction> actions = new HashMap<>();
     Map.of(

@@ -89,7 +89,7 @@ final class InboxContainer implements MessageListenerContainer {
         "The listener of an inbox container cannot be replaced");
   }
 
-  /** The consumer reports its metrics to Micrometer instead. */
+  /** Returns no metrics, because the consumer reports them to Micrometer instead. */
   @Override
   public Map<String, Map<MetricName, ? extends Metric>> metrics() {
     return Map.of();

@@ -105,7 +105,10 @@ final class InboxContainerFactory
         autoStartup && model.isAutoStartup());
   }
 
-  /** The methods of a class with {@code @KafkaHandler} must agree, since any may get a record. */
+  /**
+   * Returns the transaction that an endpoint asks for. All {@code @KafkaHandler} methods of a class
+   * must agree, since any of them may get a record.
+   */
   private ListenerTransaction transaction(KafkaListenerEndpoint endpoint) {
     if (!(endpoint instanceof MethodKafkaListenerEndpoint<?, ?> annotated)) {
       return ListenerTransaction.UNDECLARED;

@@ -88,7 +88,11 @@ final class InboxPruning implements HousekeepingTask {
     }
   }
 
-  /** In another cluster, a topic of the same name has its own retention. */
+  /**
+   * Whether a reader's own cluster could redeliver pruned events, logging the reasons if so. It
+   * needs a separate check, because in another cluster a topic of the same name has its own
+   * retention.
+   */
   private boolean canBeRedelivered(Reader reader) throws SQLException {
     List<PruneReason> reasons =
         pruner(reader.kafka(), List.of(reader.source()), reader.database())

@@ -65,7 +65,10 @@ final class JoinObserver implements BeanPostProcessor {
     }
   }
 
-  /** An interceptor must ask a replaced source, at each call. */
+  /**
+   * Checks that an interceptor consults a replaced attribute source at each call, as this observer
+   * requires.
+   */
   static void verify(TransactionInterceptor interceptor) {
     ProxyFactory proxies = new ProxyFactory((Runnable) () -> {});
     proxies.addAdvice(interceptor);
@@ -84,7 +87,10 @@ final class JoinObserver implements BeanPostProcessor {
     }
   }
 
-  /** Other factory beans are not asked for their products, which might create them. */
+  /**
+   * Whether the bean is a Spring Data repository factory. Other factory beans are not asked for
+   * their products, because asking might create them.
+   */
   private static boolean isRepositoryFactory(Object bean) {
     return ClassUtils.getAllInterfacesAsSet(bean).stream()
         .anyMatch(type -> type.getName().equals(REPOSITORY_FACTORY));
@@ -96,7 +102,10 @@ final class JoinObserver implements BeanPostProcessor {
     return bean;
   }
 
-  /** A Spring Data repository has an interceptor of its own, which is not a bean. */
+  /**
+   * Observes a bean and, if it is a proxy, its interceptors and its target. A Spring Data
+   * repository has an interceptor of its own, which is not a bean.
+   */
   private void inspect(Object bean) {
     if (bean instanceof Advised proxy) {
       Stream.of(proxy.getAdvisors()).forEach(advisor -> observe(advisor.getAdvice()));
@@ -106,7 +115,10 @@ final class JoinObserver implements BeanPostProcessor {
     }
   }
 
-  /** A service usually creates its template in its constructor, so fields are searched too. */
+  /**
+   * Observes an object and the transaction templates in its fields, because a service usually
+   * creates its template in its constructor.
+   */
   private void inspectTarget(Object target) {
     observe(target);
     try {
@@ -120,7 +132,7 @@ final class JoinObserver implements BeanPostProcessor {
               TransactionOperations.class.isAssignableFrom(field.getType())
                   && !Modifier.isStatic(field.getModifiers()));
     } catch (IllegalStateException unresolvable) {
-      // A library's bean may refer to optional classes.
+      // Skip the fields, because a library's bean may refer to optional classes.
     }
   }
 
@@ -138,7 +150,10 @@ final class JoinObserver implements BeanPostProcessor {
     }
   }
 
-  /** The interceptor asks its source at each call. */
+  /**
+   * An attribute source that reports each call of a transactional method to the guard. This works
+   * because the interceptor consults its source at each call.
+   */
   private final class Methods implements TransactionAttributeSource {
     private final TransactionAttributeSource source;
     private final TransactionInterceptor interceptor;

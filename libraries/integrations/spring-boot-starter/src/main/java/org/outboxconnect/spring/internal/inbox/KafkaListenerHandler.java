@@ -16,7 +16,10 @@ import org.springframework.messaging.MessagingException;
 /** Passes inbox messages to a {@code @KafkaListener} method. */
 final class KafkaListenerHandler implements Dispatch {
 
-  /** The offset is committed after the transaction, whatever the method acknowledges. */
+  /**
+   * An acknowledgment that does nothing. The offset is committed after the transaction, whatever
+   * the method acknowledges.
+   */
   private static final Acknowledgment IGNORED = () -> {};
 
   private final String group;
@@ -55,7 +58,8 @@ final class KafkaListenerHandler implements Dispatch {
       listener.onMessage(record, IGNORED, null);
     } catch (ListenerExecutionFailedException e) {
       Throwable thrown = e.getCause();
-      // These two come from converting the arguments, before the method is called.
+      // Never apply noRollbackFor to a MessagingException or ConversionException. They come from
+      // converting the arguments, before the method is called.
       if (thrown == null
           || thrown instanceof MessagingException
           || thrown instanceof ConversionException

@@ -47,9 +47,9 @@ public final class KafkaRecords {
     return deserializer;
   }
 
-  /** Throws if a deserializer fails. */
+  /** Converts a message into a record, and throws if a deserializer fails. */
   public ConsumerRecord<Object, Object> of(InboxMessage message) {
-    // The only public way to create empty headers.
+    // Take the headers of a dummy record, which is the only public way to create empty headers.
     Headers headers = new ConsumerRecord<>(message.topic(), 0, 0, "", "").headers();
     message.headers().forEach((name, value) -> headers.add(name, value.getBytes(UTF_8)));
     Object key = read(keys, message, headers, message.keyBytes());
@@ -72,7 +72,10 @@ public final class KafkaRecords {
     return record;
   }
 
-  /** An ErrorHandlingDeserializer returns null and reports its failure in a header. */
+  /**
+   * Throws if an {@code ErrorHandlingDeserializer} has failed. It returns null instead of throwing,
+   * and reports its failure in a header.
+   */
   private static void requireDeserialized(ConsumerRecord<?, ?> record, InboxMessage message) {
     for (String header :
         List.of(

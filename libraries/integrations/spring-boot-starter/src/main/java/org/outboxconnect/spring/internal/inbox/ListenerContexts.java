@@ -14,8 +14,8 @@ import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * What is set before a listener's transaction begins: the application's contexts, and the
- * listener's own transaction attributes.
+ * Sets up what must be in place before a listener's transaction begins: the application's message
+ * contexts, and the listener's own transaction attributes.
  */
 final class ListenerContexts {
 
@@ -55,7 +55,10 @@ final class ListenerContexts {
     }
   }
 
-  /** Null if the consumer needs no context, and may then apply a whole poll in one transaction. */
+  /**
+   * Returns the combined context of a consumer. It is null if the consumer needs none, and may then
+   * apply a whole poll in one transaction.
+   */
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =
         new ArrayList<>(beans.getBeanProvider(MessageContext.class).orderedStream().toList());

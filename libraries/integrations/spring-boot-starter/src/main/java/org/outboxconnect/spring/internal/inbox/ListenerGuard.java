@@ -28,12 +28,16 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The inbox transaction begins before its listener is called. This fails a listener that would
- * otherwise silently lose the isolation, database or snapshot that it asks for later.
+ * Fails a listener that would otherwise silently lose the isolation, database or snapshot that it
+ * asks for. The inbox transaction begins before its listener is called, so such a request comes too
+ * late.
  */
 final class ListenerGuard {
 
-  /** DDL takes such locks too, but it also writes the catalog row. */
+  /**
+   * Finds the tables that this transaction has locked with LOCK TABLE. DDL takes such locks too,
+   * but the query excludes them because DDL also writes the table's catalog row.
+   */
   private static final String HAS_LOCKED_TABLE =
       """
       SELECT FROM pg_catalog.pg_locks JOIN pg_catalog.pg_class AS class ON class.oid = relation
@@ -53,12 +57,15 @@ final class ListenerGuard {
     final Connection connection;
     final ListenerTransaction declared;
 
-    /** Null if there is none, or once a change of its key would have no effect anyway. */
+    /**
+     * The router whose target must not change during the call. It is null if there is none, or once
+     * a change of its key would have no effect anyway.
+     */
     @Nullable AbstractRoutingDataSource router;
 
     final Optional<Object> target;
 
-    /** Fails the event even if the listener catches it. */
+    /** The guard's exception, if any, which fails the event even if the listener catches it. */
     @Nullable RuntimeException refusal;
 
     Call(DataSource source, Connection connection, ListenerTransaction declared) {
@@ -71,7 +78,8 @@ final class ListenerGuard {
               .filter(
                   any -> !declared.isDeclared() || source instanceof LazyConnectionDataSourceProxy);
       this.target = found.flatMap(DataSources::currentTarget);
-      // A router that balances load gives another answer each time.
+      // Ask twice, and ignore a router that gives another answer each time, as one that balances
+      // load does.
       this.router =
           found.filter(each -> DataSources.currentTarget(each).equals(target)).orElse(null);
     }
@@ -96,7 +104,10 @@ final class ListenerGuard {
     }
   }
 
-  /** Called before a method or template joins whatever transaction this data source has. */
+  /**
+   * Checks the database and isolation that a method or template asks for, before it joins the
+   * current transaction of its data source.
+   */
   void beforeJoining(
       Supplier<Optional<DataSource>> source, TransactionDefinition wanted, Supplier<String> name) {
     Call call = running.get();
@@ -156,7 +167,10 @@ final class ListenerGuard {
         .orElse(Integer.toString(level));
   }
 
-  /** On PostgreSQL the inbox insert takes the snapshot, which is then older than the lock. */
+  /**
+   * Refuses a listener that has locked a table at REPEATABLE READ or above. On PostgreSQL the inbox
+   * insert takes the snapshot, which is then older than the lock.
+   */
   private void requireNoTableLock(DataSource source, Connection connection, int declared)
       throws SQLException {
     if (declared == ISOLATION_DEFAULT && !defaultIsolations.containsKey(source)) {
@@ -172,7 +186,11 @@ final class ListenerGuard {
     }
   }
 
-  /** Logs the message, which has no payload, because the consumer logs only exceptions' types. */
+  /**
+   * Creates the exception for a problem, and records it in the running call. It also logs the
+   * message once, because the consumer logs only the types of exceptions. The message contains no
+   * payload.
+   */
   private IllegalTransactionStateException refuse(String problem) {
     if (logged.add(problem)) {
       LogFactory.getLog(getClass()).error(problem);

@@ -45,7 +45,9 @@ final class ListenerMethod {
   }
 
   /**
-   * @param placeholders resolves those in an attribute
+   * Validates a listener method and reads its declarations.
+   *
+   * @param placeholders resolves the placeholders in an attribute
    * @param topicOf gives the topic of an event class
    * @throws IllegalStateException if the method cannot be a listener
    */
@@ -185,7 +187,10 @@ final class ListenerMethod {
     return routes.overlaps(other.routes);
   }
 
-  /** A message without an event type may be meant for this method, so it is not skipped. */
+  /**
+   * Whether the method takes a message. One without an event type may be meant for this method, so
+   * it is not skipped.
+   */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())
         && (takesTombstones || !message.isTombstone())

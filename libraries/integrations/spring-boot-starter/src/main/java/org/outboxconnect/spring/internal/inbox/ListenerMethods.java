@@ -14,7 +14,10 @@ import org.outboxconnect.client.consumer.InboxMessage;
 /** The {@code InboxEventListener} methods of one consumer. */
 record ListenerMethods(List<ListenerMethod> methods) implements Dispatch {
 
-  /** The methods for one message must agree on what it is, and on its transaction. */
+  /**
+   * Checks that the methods which take the same message agree on its event class and on its
+   * transaction.
+   */
   void requireConsistency(BiPredicate<ListenerTransaction, ListenerTransaction> isSame) {
     for (ListenerMethod first : methods) {
       for (ListenerMethod second : methods) {

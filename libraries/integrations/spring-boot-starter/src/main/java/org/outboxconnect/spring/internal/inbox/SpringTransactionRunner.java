@@ -104,7 +104,10 @@ final class SpringTransactionRunner implements TransactionRunner {
     return resolve(first.manager()).equals(resolve(second.manager())) && first.beginsLike(second);
   }
 
-  /** Makes this thread begin such transactions until the result is closed. Null for the default. */
+  /**
+   * Makes this thread begin transactions with the wanted attributes until the result is closed.
+   * Returns null if those are the default attributes.
+   */
   @Nullable AutoCloseable select(ListenerTransaction wanted) {
     if (isSame(wanted, ListenerTransaction.UNDECLARED)) {
       return null;
@@ -114,7 +117,10 @@ final class SpringTransactionRunner implements TransactionRunner {
     return selected::remove;
   }
 
-  /** Call it once, when the first listener is registered. */
+  /**
+   * Lets the guard observe the application's transactional beans. Call it once, when the first
+   * listener is registered.
+   */
   void observeTransactionalBeans() {
     if (beans instanceof ConfigurableBeanFactory factory) {
       JoinObserver.install(factory, guard, primary.get().dataSource);
@@ -131,7 +137,10 @@ final class SpringTransactionRunner implements TransactionRunner {
     return bean;
   }
 
-  /** Fails if a required bean is missing or ambiguous. */
+  /**
+   * Returns the data source of the named transaction manager. It fails if a required bean is
+   * missing or ambiguous.
+   */
   DataSource dataSource(String manager) {
     return resolve(manager).dataSource;
   }

@@ -40,7 +40,10 @@ record Subscription(String name, Set<String> topics, Map<String, Object> kafka, 
     return name + ".dead-letters";
   }
 
-  /** The settings of one of several clients, whose IDs must differ. */
+  /**
+   * Returns the Kafka settings for one of the subscription's clients. Configured client and
+   * instance IDs get a suffix, because they must differ between clients.
+   */
   Map<String, Object> kafka(String client) {
     Map<String, Object> settings = new HashMap<>(kafka);
     for (String key :
