@@ -24,7 +24,10 @@ final class Installation {
 
   private static final Log LOG = LogFactory.getLog(Installation.class);
 
-  /** The writer calls functions, which an adopted table has too, even after it is dropped. */
+  /**
+   * Checks that the outbox's append function exists. It does not look for the table, because the
+   * writer calls only functions, and an adopted table has them even after it is dropped.
+   */
   private static final String HAS_WRITE_FUNCTION =
       """
       SELECT EXISTS (
@@ -43,7 +46,7 @@ final class Installation {
     this.preferredSchema = properties.getMigrations().getSchema();
   }
 
-  /** False also if the database does not answer. */
+  /** Whether the database is an SQL database other than PostgreSQL; false if it does not answer. */
   boolean isOtherDatabase() {
     try {
       return Boolean.TRUE.equals(jdbc.execute((ConnectionCallback<Boolean>) SqlMigrator::supports));
@@ -78,8 +81,9 @@ final class Installation {
   }
 
   /**
-   * For an application whose connections may have another search path than this one. If there are
-   * several installations, the one in outbox_connect may belong to another service.
+   * Works like {@link #locate}, but only for a part that has exactly one installation. It serves an
+   * application whose connections may have another search path than this one. If there are several
+   * installations, the one in outbox_connect may belong to another service.
    */
   void locateUnlessSeveral() {
     if (homes(SchemaScripts.OUTBOX).size() == 1) {
@@ -141,7 +145,10 @@ final class Installation {
         && (part == SchemaScripts.OUTBOX ? migrations.isOutbox() : migrations.isInbox());
   }
 
-  /** The inbox accepts no other names, and these need no quotes in a table's name. */
+  /**
+   * Returns the name of the outbox table in a schema, after validating the schema's name. The inbox
+   * accepts no other schema names, and the valid ones need no quotes in a table's name.
+   */
   private static String tableIn(String schema) {
     if (!schema.matches("[\\w-]{1,63}")) {
       throw new IllegalStateException(
@@ -164,7 +171,10 @@ final class Installation {
     }
   }
 
-  /** Without migrations, something else may still create the table, so it only warns. */
+  /**
+   * Fails if the configured outbox does not exist. With migrations disabled it only warns, because
+   * something else may still create the table.
+   */
   void checkTable() {
     if (!isReadable
         || !properties.getMigrations().isOutbox()

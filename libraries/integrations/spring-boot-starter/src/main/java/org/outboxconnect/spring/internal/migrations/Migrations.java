@@ -33,7 +33,10 @@ public final class Migrations implements InitializingBean {
   private static final Pattern DEFAULT_TABLE =
       Pattern.compile("(?:\"?([^\"]+?)\"?\\.)?\"?outbox\"?");
 
-  /** The starter uses nothing that a later version of the schema has added. */
+  /**
+   * The oldest outbox version that works without an upgrade. The starter uses nothing that a later
+   * version of the schema has added.
+   */
   private static final int OLDEST_COMPLETE_OUTBOX = 18;
 
   private static final int OLDEST_COMPLETE_INBOX = 7;
@@ -41,7 +44,10 @@ public final class Migrations implements InitializingBean {
   private final DataSource dataSource;
   private final OutboxProperties properties;
 
-  /** A service that only sends needs no inbox. Listeners check theirs when they start. */
+  /**
+   * Whether the application may start if its role cannot create the inbox. A service that only
+   * sends needs no inbox, and listeners check theirs when they start.
+   */
   private final boolean isInboxOptional;
 
   private final boolean runsRelay;
@@ -66,7 +72,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * For an application that has not asked for migrations. They then make only the first
+   * Marks the migrations as not requested by the application. They then perform only the first
    * installation of a database, and a failure does not prevent the start.
    */
   public Migrations unrequested() {
@@ -110,8 +116,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * An existing installation may be in the history of the application's own migration tool, or on a
-   * search path that only the application's own connections have.
+   * Runs the migrations only for a first installation. An existing installation may be in the
+   * history of the application's own migration tool, or on a search path that only the
+   * application's own connections have.
    */
   private void installIfFirst(Installation installation) {
     if (installation.isFirstUnfinished()) {
@@ -125,10 +132,7 @@ public final class Migrations implements InitializingBean {
     }
   }
 
-  /**
-   * Whether the database has answered at the start, and has an SQL dialect instead of being
-   * PostgreSQL.
-   */
+  /** Whether the database answered at the start, and is an SQL database other than PostgreSQL. */
   public boolean isOtherDatabase() {
     return isOtherDatabase;
   }
@@ -162,7 +166,8 @@ public final class Migrations implements InitializingBean {
   }
 
   private void migrateAll() {
-    // A table with another name was created by hand, with outbox_create.
+    // Migrate only a table named outbox. One with another name was created by hand, with
+    // outbox_create.
     Matcher table = DEFAULT_TABLE.matcher(properties.getTable());
     hasChangedOutbox =
         properties.getMigrations().isOutbox()
@@ -189,7 +194,10 @@ public final class Migrations implements InitializingBean {
     }
   }
 
-  /** All databases of an application use one schema, which must not leave an inbox behind. */
+  /**
+   * Refuses a further database whose inbox is in another schema than the one chosen for the primary
+   * database. All databases of an application use one schema, so that inbox would be abandoned.
+   */
   @SuppressWarnings("ReferenceEquality") // the primary one has decided the schema
   private void requireSamePlace(DataSource database) {
     String schema = properties.getInbox().getSchema();
@@ -210,7 +218,10 @@ public final class Migrations implements InitializingBean {
         new JdbcTemplate(database).execute((ConnectionCallback<Boolean>) SqlMigrator::supports));
   }
 
-  /** A failure here is left to the migration, which explains it. */
+  /**
+   * Warns of publications that would send the installed tables to their subscribers. A failure to
+   * check is left to the migration, which explains it.
+   */
   private static void warnOfSubscribers(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
     try (Connection connection = database.getConnection()) {
@@ -239,7 +250,10 @@ public final class Migrations implements InitializingBean {
         : List.of(schema);
   }
 
-  /** Replacing the starter must not need a DBA. */
+  /**
+   * Whether the installed version has everything that the starter uses. A failed upgrade is then
+   * only logged, because replacing the starter must not need a DBA.
+   */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
     try (Connection connection = database.getConnection()) {
@@ -254,7 +268,10 @@ public final class Migrations implements InitializingBean {
     }
   }
 
-  /** Installs what the role may not, and grants it all that the starter uses. */
+  /**
+   * Returns the {@code outboxctl} command that installs what the application's role may not, and
+   * grants that role all privileges that the starter uses.
+   */
   private String installCommand(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
     Map<String, Object> session =
@@ -280,7 +297,9 @@ public final class Migrations implements InitializingBean {
         .anyMatch(state -> state.equals(failure.getSQLState()));
   }
 
-  /** Returns whether anything was applied. */
+  /**
+   * Applies the missing migrations of the outbox or the inbox, and returns whether there were any.
+   */
   private boolean migrate(DataSource database, SchemaScripts scripts, @Nullable String schema) {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);

@@ -64,7 +64,10 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
     return Optional.ofNullable(preferred);
   }
 
-  /** An installation in another schema may be this application's, from an earlier setting. */
+  /**
+   * Refuses to install in the preferred schema while another schema has an installation. That one
+   * may be this application's, from an earlier setting.
+   */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
     if (wouldInstall && !homes().isEmpty()) {
@@ -99,7 +102,10 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
     return path.stream().filter(homes()::contains).findFirst();
   }
 
-  /** The installation that is used without any property. Any other may be another service's. */
+  /**
+   * Returns the schema of the installation that is used without any property. Any other may be
+   * another service's.
+   */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));
   }

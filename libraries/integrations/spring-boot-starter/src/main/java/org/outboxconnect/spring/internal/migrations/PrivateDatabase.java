@@ -28,7 +28,10 @@ import org.springframework.util.ClassUtils;
  */
 public record PrivateDatabase(String url, @Nullable String user, @Nullable String password) {
 
-  /** The property with the URL, and those with its login. */
+  /**
+   * The names of the URL, user and password properties of each JDBC configuration, in order of
+   * preference.
+   */
   private static final List<List<String>> JDBC_PROPERTIES =
       List.of(
           List.of("spring.flyway.url", "spring.flyway.user", "spring.flyway.password"),
@@ -37,11 +40,12 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
               "spring.datasource.url", "spring.datasource.username", "spring.datasource.password"));
 
   /**
-   * Prefers the settings of R2DBC, because they are certain to have the search path of the
-   * application. It also prefers their login, which then owns what the migrations create.
+   * Derives the address from the application's settings, if possible. It prefers those of R2DBC,
+   * because they are certain to have the application's search path. It also prefers their login
+   * role, which then owns what the migrations create.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
-    // Boot 4 has the second one only in its R2DBC module.
+    // Check for both classes, because Boot 4 has the second one only in its R2DBC module.
     boolean hasR2dbc =
         Stream.of(
                 "io.r2dbc.spi.ConnectionFactory",
@@ -50,7 +54,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     return hasR2dbc ? R2dbc.find(context) : Optional.empty();
   }
 
-  /** Opens a connection for each use. */
+  /** Returns a data source without a pool, which opens a connection for each use. */
   public DataSource dataSource() {
     DriverManagerDataSource source = new DriverManagerDataSource(url);
     source.setUsername(user);
@@ -81,7 +85,10 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
                     resolve(environment, names.get(2)).orElse(null)));
   }
 
-  /** The value can refer to a variable that only the application's migration job has. */
+  /**
+   * Reads a property; empty if it is not set or has an unresolved placeholder. The value can refer
+   * to a variable that only the application's migration job has.
+   */
   private static Optional<String> resolve(Environment environment, String property) {
     try {
       return Optional.ofNullable(environment.getProperty(property));
@@ -90,7 +97,10 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     }
   }
 
-  /** Flyway's URL can name another schema than the application uses. */
+  /**
+   * Returns a copy whose URL has the given search path parameters instead of its own. Flyway's URL
+   * can name another schema than the application uses.
+   */
   private PrivateDatabase withSearchPath(String parameters) {
     String[] addressAndQuery = (url + "?").split("\\?", -1);
     String query =
@@ -103,10 +113,16 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     return new PrivateDatabase(addressAndQuery[0] + "?" + query, user, password);
   }
 
-  /** A separate class, because R2DBC is optional. */
+  /**
+   * Translates R2DBC options into JDBC settings. It is a separate class, because R2DBC is optional.
+   */
   record R2dbc(ConnectionFactoryOptions options) {
 
-    /** Without its options, nothing shows the factory's search path, and so its outbox. */
+    /**
+     * Derives the address from the application's connection factory. The result is empty if the
+     * factory does not expose its options, because its search path, and so its outbox, is then
+     * unknown.
+     */
     static Optional<PrivateDatabase> find(ApplicationContext context) {
       return Optional.ofNullable(context.getBeanProvider(ConnectionFactory.class).getIfUnique())
           .map(OptionsCapableConnectionFactory::unwrapFrom)
@@ -132,7 +148,10 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
       return database.map(found -> found.withSearchPath(searchPath()));
     }
 
-    /** Empty for what the JDBC driver would need in another form, such as a client certificate. */
+    /**
+     * Builds the JDBC URL. The result is empty for settings that the JDBC driver would need in
+     * another form, such as a client certificate.
+     */
     private Optional<String> jdbcUrl() {
       boolean isPostgres =
           Stream.of("driver", "protocol")
@@ -148,7 +167,10 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
                   host, text("port").orElse("5432"), encode(text("database").orElse("")), tls()));
     }
 
-    /** R2DBC also finds a root certificate on the class path. */
+    /**
+     * Whether the JDBC driver can use the same transport settings. A root certificate must be a
+     * file, whereas R2DBC also finds one on the class path.
+     */
     private boolean hasPlainTransport() {
       return Stream.of("socket", "sslCert", "sslKey").allMatch(name -> text(name).isEmpty())
           && !sslMode().orElse("").equals("tunnel")
@@ -189,7 +211,10 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
           .collect(Collectors.joining("&"));
     }
 
-    /** R2DBC separates the settings with semicolons. */
+    /**
+     * Converts server settings, which R2DBC separates with semicolons, into JDBC's {@code -c}
+     * options.
+     */
     private static String serverOptions(String settings) {
       return Stream.of(settings.split(";", -1))
           .filter(setting -> setting.contains("="))

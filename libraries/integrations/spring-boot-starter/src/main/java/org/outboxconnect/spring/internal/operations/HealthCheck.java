@@ -17,8 +17,9 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Down if a listener or the embedded relay has died, or the outbox is missing. A late relay is only
- * a detail: the application can still take writes, and restarting it would not help.
+ * Computes the health, which is down if a listener or the embedded relay has died, or the outbox is
+ * missing. A late relay is only a detail: the application can still take writes, and restarting it
+ * would not help.
  */
 final class HealthCheck {
 
@@ -77,7 +78,8 @@ final class HealthCheck {
       return PostgresAdmin.withOutbox(
           dataSource, properties.quotedTable(), TIMEOUT, outbox -> describe(outbox, details));
     } catch (SQLException | StoreAdminException e) {
-      // A role that only writes may not read the status. Boot's db indicator covers an outage.
+      // Stay up if the status is unreadable. A role that only writes may not read it, and Boot's db
+      // indicator covers an outage.
       if (!(e instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.INPUT)) {
         details.put("problem", "outbox_status is unreadable");

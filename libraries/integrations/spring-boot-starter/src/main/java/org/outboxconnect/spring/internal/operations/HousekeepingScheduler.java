@@ -86,7 +86,7 @@ final class HousekeepingScheduler implements SmartLifecycle {
     }
   }
 
-  /** Waits until jobs are due, runs them, and returns when they became due. */
+  /** Waits until jobs are due, runs them, and returns the time at which it found them due. */
   private long runNext(long since, long holdMillis) throws InterruptedException {
     long next = jobs.stream().mapToLong(job -> job.nextRunAfter(since)).min().orElseThrow();
     Thread.sleep(Math.max(0, next - System.currentTimeMillis()));
@@ -100,7 +100,8 @@ final class HousekeepingScheduler implements SmartLifecycle {
 
   private List<Job> claim(List<Job> due, long holdMillis) throws InterruptedException {
     try (Connection connection = dataSource.getConnection()) {
-      // Without locks, each instance runs the jobs. That is safe, and the later ones find nothing.
+      // Take locks only on PostgreSQL. Elsewhere each instance runs the jobs, which is safe, and
+      // the later ones find nothing to do.
       return SqlMigrator.supports(connection) ? due : lock(connection, due, holdMillis);
     } catch (SQLException e) {
       LOG.warn(
@@ -112,7 +113,10 @@ final class HousekeepingScheduler implements SmartLifecycle {
     return List.of();
   }
 
-  /** The locks belong to a transaction, so that they also work through PgBouncer. */
+  /**
+   * Returns the jobs whose advisory locks this instance has won, after holding those for {@code
+   * holdMillis}. The locks belong to a transaction, so that they also work through PgBouncer.
+   */
   private static List<Job> lock(Connection connection, List<Job> due, long holdMillis)
       throws SQLException, InterruptedException {
     List<Job> claimed = new ArrayList<>();
@@ -131,7 +135,7 @@ final class HousekeepingScheduler implements SmartLifecycle {
     return claimed;
   }
 
-  /** Logs only the first of consecutive failures. */
+  /** Runs a task, and logs only the first of consecutive failures. */
   private void run(HousekeepingTask task) {
     try {
       task.run();

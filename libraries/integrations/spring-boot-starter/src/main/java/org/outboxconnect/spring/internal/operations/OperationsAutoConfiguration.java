@@ -32,7 +32,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
-/** Migrations, housekeeping and the health indicator. They need a DataSource. */
+/** Configures migrations, housekeeping and the health indicator, which all need a DataSource. */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
@@ -44,7 +44,7 @@ public final class OperationsAutoConfiguration {
 
   private static final Duration MARK_INTERVAL = Duration.ofMinutes(1);
 
-  /** After Flyway, which refuses a schema that has tables but no history. */
+  /** Applies the migrations after Flyway, which refuses a schema that has tables but no history. */
   @Bean
   @Lazy(false)
   @DependsOnDatabaseInitialization
@@ -54,7 +54,10 @@ public final class OperationsAutoConfiguration {
         dataSource, properties, listsTopics(environment), RelayProperties.isEmbedded(environment));
   }
 
-  /** The embedded relay needs no DBA, and checks its own privileges. */
+  /**
+   * Creates the reminder that a migrated outbox needs a DBA. It is never due with the embedded
+   * relay, which needs no DBA and checks its own privileges.
+   */
   @Bean
   @Lazy(false)
   RelayReminder outboxRelayReminder(Migrations migrations, ConfigurableApplicationContext context) {
@@ -65,7 +68,10 @@ public final class OperationsAutoConfiguration {
     return new RelayReminder(context.getBeanFactory(), isDue, isUsed);
   }
 
-  /** Statements are observed only outside PostgreSQL and behind a router. */
+  /**
+   * Verifies the statement hook at start if it is needed. Statements are observed only outside
+   * PostgreSQL or behind a router.
+   */
   @Bean
   @Lazy(false)
   SmartInitializingSingleton outboxHookCheck(

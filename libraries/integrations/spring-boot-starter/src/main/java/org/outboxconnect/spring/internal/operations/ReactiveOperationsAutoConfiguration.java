@@ -38,7 +38,7 @@ import org.springframework.util.StringUtils;
 @EnableConfigurationProperties(OutboxProperties.class)
 public final class ReactiveOperationsAutoConfiguration {
 
-  /** After Flyway, which refuses a schema that has tables but no history. */
+  /** Applies the migrations after Flyway, which refuses a schema that has tables but no history. */
   @Bean
   @Lazy(false)
   @DependsOnDatabaseInitialization
@@ -54,7 +54,8 @@ public final class ReactiveOperationsAutoConfiguration {
             properties,
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
-    // Earlier releases started such an application without looking at its database.
+    // Treat the migrations as requested only if their schema is set, because earlier releases
+    // started such an application without accessing its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
 
@@ -77,7 +78,7 @@ public final class ReactiveOperationsAutoConfiguration {
       ObjectProvider<HousekeepingTask> others,
       ObjectProvider<Migrations> migrations,
       ApplicationContext context) {
-    migrations.ifAvailable(applied -> {}); // they also find the table
+    migrations.ifAvailable(applied -> {}); // the migrations also find the table
     PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
     if (database == null) {
       return null;
@@ -88,8 +89,9 @@ public final class ReactiveOperationsAutoConfiguration {
   }
 
   /**
-   * Up to 0.6.0, the starter deleted no event of such an application, which may keep them for a
-   * replay. So the application has to ask for the cleanup, by setting a retention.
+   * Whether housekeeping cleans up the outbox, which the application has to ask for by setting a
+   * retention. Up to 0.6.0, the starter deleted no event of such an application, which may keep
+   * them for a replay.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {

@@ -13,8 +13,8 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Says once that a migrated outbox needs a DBA, as soon as something shows that it is used. A
- * service that only listens is never told.
+ * Warns once that a migrated outbox needs a DBA, as soon as something shows that the outbox is
+ * used. A service that only listens gets no warning.
  */
 public final class RelayReminder implements SmartInitializingSingleton {
 
@@ -37,7 +37,10 @@ public final class RelayReminder implements SmartInitializingSingleton {
     }
   }
 
-  /** Call it for each committed event: lazy beans and application events show no use at start. */
+  /**
+   * Notes that the outbox is used, and logs the warning if it is due. Call it for each committed
+   * event, because lazy beans and application events show no use at start.
+   */
   public void noteUse() {
     if (isDue.get() && isDue.getAndSet(false)) {
       LOG.warn(
