@@ -44,7 +44,10 @@ final class Binders {
     return found;
   }
 
-  /** Creating the binder also applies its own environment and JAAS settings. */
+  /**
+   * Creates the named binder and reads its producer settings. Creating it also applies its own
+   * environment and JAAS settings.
+   */
   private static Connection read(ApplicationContext context, Object name)
       throws ReflectiveOperationException {
     Class<?> channel =
@@ -63,7 +66,10 @@ final class Binders {
     return new Connection("binder " + name, settings);
   }
 
-  /** Unlike a login, the relay's size limit cannot follow a binding's first send. */
+  /**
+   * Raises {@code max.request.size} to the largest value that any binding configures. Unlike its
+   * login, the relay's size limit cannot change at a binding's first send.
+   */
   private static void addSizesOfBindings(ApplicationContext context, Map<String, Object> settings) {
     Binder.get(context.getEnvironment())
         .bind("spring.cloud.stream.kafka", Bindable.mapOf(String.class, String.class))

@@ -37,7 +37,10 @@ record Connection(String name, Map<String, Object> settings) {
     return !Collections.disjoint(servers(), other.servers());
   }
 
-  /** The TLS and SASL settings. Of two for the same brokers, the longer is more likely complete. */
+  /**
+   * Returns the TLS and SASL settings. Of two such maps for the same brokers, the larger is more
+   * likely to be complete.
+   */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();
     settings.forEach(
@@ -46,7 +49,8 @@ record Connection(String name, Map<String, Object> settings) {
             security.put(key, value.toString());
           }
         });
-    // Boot and the starter each have their own class for an SSL bundle.
+    // Ignore which class the SSL engine factory is, because Boot and the starter each have their
+    // own for an SSL bundle.
     security.replace("ssl.engine.factory.class", "");
     security.remove("security.protocol", "PLAINTEXT");
     return security;
@@ -60,7 +64,10 @@ record Connection(String name, Map<String, Object> settings) {
     return bytes(settings.get(SIZE));
   }
 
-  /** Kafka's default if it is not set, or so invalid that its producer cannot send. */
+  /**
+   * Parses a {@code max.request.size}. It returns Kafka's default if the value is not set, or is so
+   * invalid that its producer cannot send.
+   */
   static int bytes(@Nullable Object size) {
     try {
       return ConfigDef.parseType(SIZE, size, ConfigDef.Type.INT) instanceof Integer bytes
@@ -71,7 +78,7 @@ record Connection(String name, Map<String, Object> settings) {
     }
   }
 
-  /** Without secrets. */
+  /** Returns the name and the brokers, and omits the other settings, which may contain secrets. */
   @Override
   public String toString() {
     return "[%s] with the brokers %s".formatted(name, servers());

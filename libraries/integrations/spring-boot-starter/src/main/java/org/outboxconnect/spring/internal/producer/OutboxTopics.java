@@ -55,7 +55,7 @@ final class OutboxTopics {
     return listed.captures(topic) && (listed.names(topic) || !retryTopics.contains(topic));
   }
 
-  /** Keeps patterns from capturing it, and refuses its name. */
+  /** Prevents patterns from capturing a retry topic, and throws if the list names it explicitly. */
   void excludeRetryTopic(String topic) {
     retryTopics.add(topic);
     if (listed.names(topic)) {
@@ -66,7 +66,10 @@ final class OutboxTopics {
     }
   }
 
-  /** Remembered, because a closing context no longer creates beans. */
+  /**
+   * Returns the {@link CurrentTransaction} bean. It is cached, because a closing context no longer
+   * creates beans.
+   */
   CurrentTransaction transaction() {
     CurrentTransaction known = transaction;
     if (known == null) {

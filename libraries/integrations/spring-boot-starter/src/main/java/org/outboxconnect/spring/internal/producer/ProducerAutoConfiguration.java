@@ -29,7 +29,10 @@ public final class ProducerAutoConfiguration {
     return new ProducerChecks(hooks, context);
   }
 
-  /** A binder with its own environment gets this bean through {@code META-INF/shared.beans}. */
+  /**
+   * Hooks the producer factories of Spring Cloud Stream's bindings. A binder with its own
+   * environment gets the customizer bean through {@code META-INF/shared.beans}.
+   */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(
       name = "org.springframework.cloud.stream.binder.kafka.config.ClientFactoryCustomizer")

@@ -73,7 +73,10 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
         .forEach(hooks.topics()::excludeRetryTopic);
   }
 
-  /** If another factory is usable, nothing shows which of them sends the listed topics. */
+  /**
+   * Fails if no producer factory can send through the outbox. If at least one can, it only warns
+   * about the others, because nothing shows which of them sends the listed topics.
+   */
   private void requireUsableFactory(List<Connection> binders) {
     List<Connection> factories = new ArrayList<>(hooks.connections());
     if (hooks.replaced().hasChosen()) {
@@ -93,7 +96,7 @@ record ProducerChecks(ProducerHooks hooks, ConfigurableApplicationContext contex
             LOG.warn("One producer factory will fail any send to outbox.kafka.topics. " + refusal));
   }
 
-  /** Why the relay cannot send as this producer would. */
+  /** Returns why the relay cannot send as this producer would; empty if it can. */
   static Optional<String> refusal(Connection producer, Consumer<Connection> furtherCheck) {
     try {
       ProducerPlugins.requireSupported(producer.settings());

@@ -34,7 +34,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   private final ReplacedProducer replaced;
   private final Map<ProducerFactory<?, ?>, String> names = new WeakHashMap<>();
 
-  /** Those that a bean of the application holds in a template. */
+  /** The factories that a bean of the application holds in a template. */
   private final Set<ProducerFactory<?, ?>> used = Collections.newSetFromMap(new WeakHashMap<>());
 
   ProducerHooks(ConfigurableApplicationContext context) {
@@ -54,14 +54,17 @@ public final class ProducerHooks implements BeanPostProcessor {
                         && routing.hooks().topics.captures(topic));
   }
 
-  /** Before a bean's {@code @PostConstruct}, which may send. A bean can create its own template. */
+  /**
+   * Hooks a bean's factories before its {@code @PostConstruct}, which may send. It also searches
+   * the fields, because a bean can create its own template.
+   */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
     hookAll(bean, name);
     return bean;
   }
 
-  /** Again, for what the initialization has created. */
+  /** Hooks the bean again, to find the factories that its initialization has created. */
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
     return postProcessBeforeInitialization(bean, name);
@@ -115,8 +118,9 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Ours comes first, so that the application's post-processors see every send. A scope creates
-   * each target of its proxy as a bean.
+   * Adds a {@link Routing} to a factory as its first post-processor, so that the application's
+   * post-processors see every send. A scoped proxy is skipped, because its scope creates each
+   * target as a bean.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject
@@ -139,13 +143,16 @@ public final class ProducerHooks implements BeanPostProcessor {
     factory.reset(); // a producer that already exists would bypass the outbox
   }
 
-  /** Also finds the factories that are lazy, or older than this post-processor. */
+  /**
+   * Hooks all factory and template beans, including those that are lazy, or older than this
+   * post-processor.
+   */
   void hookBeans() {
     Stream.of(ProducerFactory.class, KafkaOperations.class)
         .forEach(type -> context.getBeansOfType(type).forEach((name, bean) -> hookAll(bean, name)));
   }
 
-  /** In the order of their names. */
+  /** Returns the connections of all known factories, in the order of their names. */
   synchronized List<Connection> connections() {
     return names.keySet().stream()
         .map(this::connectionOf)
@@ -161,7 +168,10 @@ public final class ProducerHooks implements BeanPostProcessor {
     return new Connection(String.valueOf(names.get(factory)), settings);
   }
 
-  /** A subclass can add its login when it creates a producer. */
+  /**
+   * Returns a factory's producer settings, including those that a subclass adds when it creates a
+   * producer, such as its login.
+   */
   private static Map<String, Object> settingsOf(ProducerFactory<?, ?> factory) {
     Map<String, Object> settings = new HashMap<>(factory.getConfigurationProperties());
     if (SpringInternals.PRODUCER_SETTINGS.isOverriddenBy(factory)) {
@@ -170,20 +180,24 @@ public final class ProducerHooks implements BeanPostProcessor {
           more.forEach((key, value) -> settings.put(key.toString(), value));
         }
       } catch (RuntimeException notYet) {
-        // The relay learns them from the first send.
+        // Omit the added settings for now. The relay learns them from the first send.
       }
     }
     return settings;
   }
 
-  /** Boot creates a factory even if the application configures its brokers elsewhere. */
+  /**
+   * Whether a factory appears unused: it has no brokers, or has only Boot's default and no bean of
+   * the application holds it. Boot creates a factory even if the application configures its brokers
+   * elsewhere.
+   */
   synchronized boolean isIdle(Connection producer) {
     return replaced.isPlaceholder(producer)
         && (producer.servers().isEmpty()
             || used.stream().noneMatch(factory -> producer.name().equals(names.get(factory))));
   }
 
-  /** Decides among the factories and these other producers. */
+  /** Chooses the relay's connection among the usable factories and the given binders. */
   void choose(List<Connection> binders) {
     replaced.choose(
         Stream.concat(connections().stream().filter(each -> !isIdle(each)), binders.stream())
@@ -191,7 +205,10 @@ public final class ProducerHooks implements BeanPostProcessor {
             .toList());
   }
 
-  /** Throws {@link InvalidInputException} unless the relay sends as this producer would. */
+  /**
+   * Lets the relay follow a producer that is about to send a listed topic. Throws {@link
+   * InvalidInputException} unless the relay sends as this producer would.
+   */
   void admit(ProducerFactory<?, ?> factory, Map<String, Object> settings) {
     ProducerPlugins.requireSupported(settings);
     if (!replaced.hasChosen()) { // a bean sends while it is initialized

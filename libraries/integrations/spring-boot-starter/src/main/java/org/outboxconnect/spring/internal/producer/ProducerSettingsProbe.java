@@ -39,7 +39,10 @@ public final class ProducerSettingsProbe implements ProducerInterceptor<Object, 
     return interceptors;
   }
 
-  /** The settings without this interceptor; null if the producer does not have it. */
+  /**
+   * Returns and clears the settings of the producer that this thread has just created, without this
+   * interceptor. Returns null if that producer does not have the interceptor.
+   */
   static @Nullable Map<String, Object> take() {
     Map<String, Object> settings = LAST.get();
     LAST.remove();

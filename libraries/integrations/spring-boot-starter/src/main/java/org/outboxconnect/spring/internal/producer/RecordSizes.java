@@ -14,7 +14,10 @@ final class RecordSizes {
   private final Set<String> codecs = new HashSet<>();
   private int maxBytes = Connection.DEFAULT_SIZE;
 
-  /** Of those that compress, the one with the largest records, which may fit a topic only so. */
+  /**
+   * The compressing producer with the largest size limit. The relay uses its codec, because its
+   * records may fit a topic only when compressed that way.
+   */
   private @Nullable Connection compressing;
 
   synchronized void add(Connection producer) {

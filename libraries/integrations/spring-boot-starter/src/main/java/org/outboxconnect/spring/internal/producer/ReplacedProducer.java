@@ -44,7 +44,9 @@ final class ReplacedProducer implements RelayConnection {
             () -> new Connection("spring.kafka", KafkaClientSettings.ofProducer(context)));
   }
 
-  /** Whether it has only the brokers that Boot assumes when none are configured. */
+  /**
+   * Whether a producer has no brokers, or only those that Boot assumes when none are configured.
+   */
   boolean isPlaceholder(Connection producer) {
     Binder binder = Binder.get(context.getEnvironment());
     return producer.servers().isEmpty()
@@ -57,7 +59,10 @@ final class ReplacedProducer implements RelayConnection {
     return chosen != null;
   }
 
-  /** Throws {@link InvalidInputException} if nothing shows which cluster is the outbox's. */
+  /**
+   * Chooses the producer whose connection the relay takes. Throws {@link InvalidInputException} if
+   * nothing shows which cluster is the outbox's.
+   */
   void choose(List<Connection> producers) {
     Connection configured = properties.obtain();
     List<Connection> candidates = new ArrayList<>(producers);
@@ -74,7 +79,8 @@ final class ReplacedProducer implements RelayConnection {
       candidates.removeIf(other -> !isOnCluster(other)); // an early send has decided
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
-      // A factory that sends only listed topics needs no login of its own.
+      // Use the login of spring.kafka if the chosen producer has none. A factory that sends only
+      // listed topics needs no login of its own.
       Connection best = chosen;
       if (best != null && best.sharesBrokerWith(configured) && !configured.security().isEmpty()) {
         chosen = best.security().isEmpty() ? configured : best;
@@ -83,7 +89,10 @@ final class ReplacedProducer implements RelayConnection {
     }
   }
 
-  /** Only the embedded relay can follow the producer. */
+  /**
+   * Reports a producer whose brokers differ from those of {@code spring.kafka}. It throws unless
+   * the relay is embedded, because only the embedded relay can follow the producer.
+   */
   private void reportOtherCluster(Connection producer, Connection configured) {
     String conflict = "The producer is %s, which differs from %s".formatted(producer, configured);
     if (!RelayProperties.isEmbedded(context.getEnvironment())) {
@@ -94,7 +103,10 @@ final class ReplacedProducer implements RelayConnection {
             .formatted(conflict, HINT));
   }
 
-  /** Two producers may each name another of the configured brokers. */
+  /**
+   * Whether a producer uses the chosen cluster, or none is chosen yet. It need not share a broker
+   * with the chosen producer, because each may name a different one of the configured brokers.
+   */
   private boolean isOnCluster(Connection producer) {
     Connection current = chosen;
     Connection configured = properties.obtain();
@@ -111,7 +123,10 @@ final class ReplacedProducer implements RelayConnection {
     }
   }
 
-  /** For a producer that sends a listed topic. Its factory may have been refreshed or updated. */
+  /**
+   * Updates the relay's connection from a producer that sends a listed topic. The producer's
+   * factory may have been refreshed or updated since the start.
+   */
   synchronized void follow(Connection producer, Connection factory) {
     Connection current = chosen;
     Map<String, String> login = producer.security();
@@ -136,7 +151,11 @@ final class ReplacedProducer implements RelayConnection {
     isConfirmed |= result != null && result.security().equals(login);
   }
 
-  /** The login of a producer that sends only other topics may be denied the listed ones. */
+  /**
+   * Whether the chosen login is only a guess: it has not sent a listed topic, and is not that of
+   * {@code spring.kafka}. The login of a producer that sends only other topics may be denied the
+   * listed ones.
+   */
   private boolean isGuess(Connection current) {
     return !isConfirmed && !current.security().equals(properties.obtain().security());
   }

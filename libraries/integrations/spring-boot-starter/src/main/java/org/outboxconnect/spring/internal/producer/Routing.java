@@ -69,7 +69,10 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
       }
     }
 
-    /** Created late, because a producer that cannot use the outbox may never need to. */
+    /**
+     * Returns the producer that writes to the outbox. It is created on first use, because a
+     * producer that cannot use the outbox may never need to.
+     */
     private synchronized Producer<K, V> outbox() throws SQLException {
       try {
         if (settings == null) {
@@ -99,7 +102,10 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
   }
 
-  /** Kafka's settings show the class of a serializer that was passed as an object. */
+  /**
+   * Returns the factory's serializer after checking that the producer uses the same class. Kafka's
+   * settings show that class even if the serializer was passed as an object.
+   */
   private static <T> @Nullable Serializer<T> verified(
       @Nullable Serializer<T> serializer, @Nullable Object used) {
     if (serializer != null && !serializer.getClass().equals(used)) {

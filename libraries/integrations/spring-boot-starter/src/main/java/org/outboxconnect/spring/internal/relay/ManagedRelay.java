@@ -36,7 +36,9 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * For an explicit topic while the application starts: the outbox needs the relay's list first.
+   * Starts the relay now, unless it has been started before. An event with an explicit topic needs
+   * this while the application starts, because the outbox must have the relay's list of topics
+   * first.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -44,7 +46,10 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
     }
   }
 
-  /** The application is closing, and its beans can send until they are destroyed. */
+  /**
+   * Keeps the relay running until this bean is destroyed. It is called when the application closes,
+   * because other beans can send until they are destroyed.
+   */
   void runUntilDestroyed() {
     isClosing = true;
   }
@@ -78,7 +83,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
     return 0;
   }
 
-  /** Call it after a commit. */
+  /** Wakes the relay, if it is running, so that it polls at once. Call it after a commit. */
   public void wakeUp() {
     OutboxRelay running = relay;
     if (running != null) {
@@ -86,7 +91,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
     }
   }
 
-  /** Empty while the application has not started it. */
+  /** Returns the relay's health; empty before the relay is started, and after it is stopped. */
   public Optional<RelayHealth> health() {
     return Optional.ofNullable(relay).map(OutboxRelay::health);
   }
@@ -98,13 +103,16 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
         : "The relay's thread has died. Restart the application.";
   }
 
-  /** What to run when the transaction that has published on this connection has committed. */
+  /**
+   * Returns the action that notes this connection's database and wakes its tenant's relay. Run it
+   * when the transaction that has published on the connection has committed.
+   */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);
     return () -> tenants.ifPresent(relays -> relays.committedIn(database));
   }
 
-  /** Why the events of other databases than the default one wait, by tenant. */
+  /** Returns why events wait in databases other than the default one, by tenant. */
   public Map<String, String> tenantProblems() {
     return tenants.map(TenantRelays::problems).orElse(Map.of());
   }

@@ -83,7 +83,7 @@ public final class RelayAutoConfiguration {
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
     context
         .getBeanProvider(Migrations.class)
-        .ifAvailable(applied -> {}); // they also find the table
+        .ifAvailable(applied -> {}); // the migrations also find the table
     OutboxRelay.Builder builder =
         OutboxRelay.builder()
             .drainTimeout(properties.drainTimeout())

@@ -5,6 +5,9 @@ import java.util.Map;
 /** The Kafka settings of the producer that the relay replaces. */
 public interface RelayConnection {
 
-  /** Fast and thread-safe. They change with a new login, for example. */
+  /**
+   * Returns the current settings, which change with a new login, for example. It is fast and
+   * thread-safe.
+   */
   Map<String, Object> settings();
 }

@@ -18,7 +18,10 @@ import org.springframework.util.ClassUtils;
 /** The {@code explicit.topics} of the application's own relay. */
 public record RelayTopics(ExplicitTopics topics) {
 
-  /** Those that are configured, and those of the event classes in the application's packages. */
+  /**
+   * Collects the topics that are configured, and the explicit topics of the event classes in the
+   * application's packages.
+   */
   static RelayTopics derive(
       KafkaSendProperties sends, RelayProperties relay, ApplicationContext context) {
     List<String> topics = new ArrayList<>(sends.topics());
@@ -40,7 +43,8 @@ public record RelayTopics(ExplicitTopics topics) {
               .filter(Topics::isLegal)
               .ifPresent(topics::add);
         } catch (IllegalArgumentException unresolved) {
-          // It may belong to another profile. Publishing it reports the placeholder.
+          // Skip the class, which may belong to another profile. Publishing it reports the
+          // unresolved placeholder.
         }
       }
     }

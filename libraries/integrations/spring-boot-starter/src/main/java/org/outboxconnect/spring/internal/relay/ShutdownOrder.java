@@ -17,17 +17,22 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ClassUtils;
 
 /**
- * Makes Spring destroy the beans that can send before the outbox, that before the relay, and the
- * relay before the database. A template hides from Spring that its users depend on all of these.
+ * Makes Spring destroy the beans that can send first, then the outbox, then the relay, and the
+ * database last. A template hides from Spring that its users depend on all of these.
  */
 public final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
 
-  /** Register a bean that can send as a dependent of this name, which no bean has. */
+  /**
+   * The name on which each bean that can send must be registered as a dependent. No bean has this
+   * name.
+   */
   public static final String SENDERS = "outboxSenders";
 
   static final String NAME = "outboxShutdownOrder";
 
-  /** Each layer needs the earlier ones. */
+  /**
+   * The bean types in layers, each of which needs the earlier ones and is destroyed before them.
+   */
   private static final List<List<String>> LAYERS =
       List.of(
           List.of(
@@ -44,7 +49,10 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
           List.of(ShutdownOrder.class.getName()),
           List.of("org.springframework.cloud.stream.function.StreamBridge"));
 
-  /** With await-termination, it runs its last tasks while it is destroyed. */
+  /**
+   * The type of executors, which count as senders. With await-termination, an executor runs its
+   * last tasks while it is destroyed.
+   */
   private static final String EXECUTOR = "java.util.concurrent.Executor";
 
   private final ConfigurableApplicationContext context;
@@ -53,7 +61,9 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
     this.context = context;
   }
 
-  /** Not earlier, so that it cannot affect the start. */
+  /**
+   * Registers the dependencies when the context closes. Doing so earlier could affect the start.
+   */
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
     if (!context.equals(event.getApplicationContext())) {
@@ -79,7 +89,10 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
         .forEach(name -> beans.getBean(name, ManagedRelay.class).runUntilDestroyed());
   }
 
-  /** They can look up a template. Not those that the outbox needs, such as a database tunnel. */
+  /**
+   * Returns the beans with destroy callbacks, which can look up a template and send. It omits the
+   * beans that the outbox needs, such as a database tunnel.
+   */
   private Stream<String> withDestroyCallbacks(ConfigurableListableBeanFactory beans) {
     Set<String> needed = new HashSet<>();
     Deque<String> open =

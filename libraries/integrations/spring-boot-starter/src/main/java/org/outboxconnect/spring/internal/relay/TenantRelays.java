@@ -48,13 +48,16 @@ final class TenantRelays {
   private final ScheduledExecutorService thread;
   private Map<String, String> logged = Map.of();
 
-  /** {@link #written} before the last search for new tenants. */
+  /** The databases that {@link #written} contained before the last search for new tenants. */
   private volatile Set<String> reviewed = Set.of();
 
   private volatile @Nullable String primaryDatabase;
   private volatile boolean isClosed;
 
-  /** A read replica has neither a relay nor a problem. */
+  /**
+   * One target of the router, with its relay or the problem that prevents one. A read replica has
+   * neither.
+   */
   private record Tenant(
       String key,
       String database,
@@ -74,7 +77,10 @@ final class TenantRelays {
             Daemons.repeatable(this::refresh), 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** The URL without parameters and login, and the catalog if the URL does not end with it. */
+  /**
+   * Identifies a connection's database by its URL without parameters and login, followed by the
+   * catalog if the URL does not end with it.
+   */
   static String databaseOf(Connection connection) throws SQLException {
     String url =
         String.valueOf(connection.getMetaData().getURL())
@@ -119,7 +125,10 @@ final class TenantRelays {
     }
   }
 
-  /** Without the target that is selected outside a tenant, which has the application's relay. */
+  /**
+   * Returns the router's targets with their keys. It omits the target that is selected outside a
+   * tenant, which has the application's relay.
+   */
   private Map<DataSource, String> targets() {
     Map<DataSource, String> targets = new HashMap<>();
     DataSources.router(primary)
@@ -177,7 +186,7 @@ final class TenantRelays {
         .contains(true);
   }
 
-  /** Why events wait, by tenant, or by database if that is no tenant's. */
+  /** Returns why events wait, by tenant, or by database if the database belongs to no tenant. */
   Map<String, String> problems() {
     Map<String, String> problems = new TreeMap<>();
     if (primaryDatabase != null) {
@@ -199,7 +208,7 @@ final class TenantRelays {
     return problems;
   }
 
-  /** A running relay logs its own problems. */
+  /** Logs the new problems of databases without a relay. A running relay logs its own problems. */
   private void logNewProblems() {
     Map<String, String> problems = problems();
     tenants.values().stream()
@@ -220,7 +229,10 @@ final class TenantRelays {
     }
   }
 
-  /** All drain at once, so that the time does not grow with their number. */
+  /**
+   * Closes the application's relay and those of all tenants. They all drain at once, so that the
+   * time does not grow with their number.
+   */
   void closeWith(OutboxRelay application) {
     List<CompletableFuture<Void>> closing = new ArrayList<>(List.of(closeAsync(application)));
     try {
