@@ -12,13 +12,17 @@ import org.outboxconnect.client.PayloadStoreException;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Appends with {@code outbox.lock-aggregates}. PostgreSQL does not know that a suspended
- * transaction waits for the inner one, so it detects no deadlock that involves both.
+ * Appends events and handles the locks of {@code outbox.lock-aggregates} across suspended
+ * transactions. PostgreSQL does not know that a suspended transaction waits for the inner one, so
+ * it detects no deadlock that involves both.
  */
 final class AggregateLocks {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
-  /** Ten times deadlock_timeout. It returns no row if the application has set a limit. */
+  /**
+   * Sets lock_timeout to ten times deadlock_timeout for this transaction. If the application has
+   * set a limit, it changes nothing and returns no row.
+   */
   private static final String LIMIT_WAIT =
       "SELECT pg_catalog.set_config('lock_timeout', (10000 * EXTRACT(epoch FROM"
           + " pg_catalog.current_setting('deadlock_timeout')::interval))::int::text, true)"
@@ -28,7 +32,10 @@ final class AggregateLocks {
 
   private AggregateLocks() {}
 
-  /** A lock of a transaction that this thread has suspended excludes all other writers already. */
+  /**
+   * Appends a batch. It does not lock an aggregate that a suspended transaction of this thread has
+   * locked, because that lock already excludes all other writers.
+   */
   static void append(
       OutboxWriter writer, Connection connection, List<OutboxEvent> batch, Tracked own)
       throws SQLException {

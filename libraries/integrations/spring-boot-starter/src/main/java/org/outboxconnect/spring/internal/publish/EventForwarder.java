@@ -51,7 +51,10 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
     }
   }
 
-  /** A listener may pass its event to local listeners. Writing it again would never end. */
+  /**
+   * Whether the event is one that an inbox listener is now applying. A listener may pass its event
+   * to local listeners, and writing it to the outbox again would cause an endless loop.
+   */
   private boolean isBeingApplied(Object event, EventClass type) {
     return CurrentMessages.get().stream().anyMatch(message -> carries(message, event, type));
   }
@@ -72,7 +75,7 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
     }
   }
 
-  /** Another thread would not have the publisher's transaction. */
+  /** Returns false, because another thread would not have the publisher's transaction. */
   @Override
   public boolean supportsAsyncExecution() {
     return false;

@@ -36,7 +36,7 @@ public final class Events {
     return writer;
   }
 
-  /** The events for {@code Outbox.publishAll}. */
+  /** Converts the arguments of {@code Outbox.publishAll}, and adds the application's headers. */
   public List<OutboxEvent> of(Collection<?> events) {
     return events.stream().map(event -> withHeaders(convert(event))).toList();
   }
@@ -61,7 +61,8 @@ public final class Events {
                         "Cannot publish %s: it is not an event. [Hint: annotate the class with @AggregateEvent; for a collection, call publishAll]"
                             .formatted(event.getClass().getName())));
     OutboxEvent built = type.toEvent(event, writer.event(), beans);
-    // A record's components are always visible, so there an empty object is intended.
+    // Refuse an empty payload unless the event is a record. A record's components are always
+    // visible to the mapper, so there an empty object is intended.
     if (built.payloadJson().equals("{}") && !(event instanceof Record)) {
       throw new IllegalArgumentException(
           "Cannot publish %s: the mapper found no properties, so the payload would be empty. [Hint: add getters, or use a record]"

@@ -15,7 +15,10 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** The phases that Hibernate runs inside Spring's commit. It needs Hibernate on the class path. */
+/**
+ * Observes the phases that Hibernate runs inside Spring's commit. It needs Hibernate on the class
+ * path.
+ */
 final class HibernateTransaction implements TransactionObserver {
   private final TransactionCoordinator coordinator;
   private final LogicalConnectionImplementor connection;
@@ -30,7 +33,10 @@ final class HibernateTransaction implements TransactionObserver {
     this.lastCheck = lastCheck;
   }
 
-  /** Null unless Hibernate runs the transaction that the manager has just begun. */
+  /**
+   * Starts to observe the transaction that the manager has just begun; null unless Hibernate runs
+   * it.
+   */
   static @Nullable HibernateTransaction of(PlatformTransactionManager manager, Runnable lastCheck) {
     if (manager instanceof ResourceTransactionManager resources
         && TransactionSynchronizationManager.getResource(resources.getResourceFactory())
@@ -51,7 +57,10 @@ final class HibernateTransaction implements TransactionObserver {
         .isOneOf(TransactionStatus.ACTIVE, TransactionStatus.MARKED_ROLLBACK);
   }
 
-  /** If its commit or rollback has failed, the connection's state is unknown. */
+  /**
+   * Whether the transaction has ended cleanly. It is false after a failed commit or rollback,
+   * because the connection's state is then unknown.
+   */
   boolean hasEnded() {
     return !isOpen() && physical.getStatus().isNotOneOf(FAILED_COMMIT, FAILED_ROLLBACK);
   }
@@ -60,12 +69,15 @@ final class HibernateTransaction implements TransactionObserver {
     return connection.isPhysicallyConnected();
   }
 
-  /** With open-in-view, the session outlives the transaction. */
+  /** Stops observing the session, which outlives the transaction with open-in-view. */
   void detach() {
     coordinator.removeObserver(this);
   }
 
-  /** Runs after the flush and all of Hibernate's callbacks. What it throws rolls back. */
+  /**
+   * Runs the last check, after the flush and all of Hibernate's callbacks. An exception from it
+   * rolls the transaction back.
+   */
   @Override
   public void beforeCompletion() {
     lastCheck.run();

@@ -15,7 +15,8 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Like an event, the inbox row keeps its transaction from committing only a part of its changes.
+ * Records IDs in an SQL inbox in Spring's current transaction. Like an event, the inbox row keeps
+ * its transaction from committing only a part of its changes.
  */
 public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
   @Override

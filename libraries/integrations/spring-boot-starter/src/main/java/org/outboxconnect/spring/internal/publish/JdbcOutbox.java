@@ -61,7 +61,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
   public List<UUID> publishAll(Collection<?> events) {
     Tracked transaction = transaction().orElseThrow(Events::noTransaction);
     if (flushes) {
-      // JPA would update at commit, and only then take the row locks that order polled events.
+      // Flush first. Otherwise JPA would update at commit, and only then take the row locks that
+      // order polled events.
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
@@ -87,7 +88,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
       separate.run(
           dataSource,
           connection -> {
-            // It has no change whose commit order matters, and a lock's holder may wait for it.
+            // Take no aggregate lock. This transaction has no change whose commit order matters,
+            // and a lock's holder may be waiting for it.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -123,8 +125,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
     onConnection(
         dataSource,
         connection -> {
-          // LazyConnectionDataSourceProxy does not mark the connections of its read-only
-          // DataSource as read-only, so after the first statement the writer cannot tell.
+          // Check Spring's read-only flag. LazyConnectionDataSourceProxy does not mark the
+          // connections of its read-only DataSource as read-only, so after the first statement the
+          // writer cannot tell.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(
@@ -133,7 +136,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
           if (SqlMigrator.supports(connection)) {
             appendGuarded(connection, batch, transaction);
           } else {
-            // After a swallowed SQL error, the driver's commit rolls back without an exception.
+            // Check at commit that the transaction is not aborted. After a swallowed SQL error, the
+            // driver's commit rolls back without an exception.
             transaction.checkAtCommit(
                 () -> onConnection(dataSource, OutboxWriter::requireCommittable));
             AggregateLocks.append(writer, connection, batch, transaction);
@@ -144,7 +148,10 @@ final class JdbcOutbox implements Outbox, RecordStore {
         });
   }
 
-  /** For a database other than PostgreSQL. */
+  /**
+   * Gives each later transaction a {@link TransactionGuard}, which a database other than PostgreSQL
+   * needs.
+   */
   void guardTransactions() {
     tracker.guard(dataSource);
   }
@@ -165,7 +172,10 @@ final class JdbcOutbox implements Outbox, RecordStore {
     }
   }
 
-  /** The exception is unchecked, because Spring commits after a checked one. */
+  /**
+   * Runs an action on the current transaction's connection. It translates an {@code SQLException}
+   * into an unchecked exception, because Spring commits after a checked one.
+   */
   static void onConnection(DataSource dataSource, Action action) {
     Connection connection = DataSourceUtils.getConnection(dataSource);
     try {

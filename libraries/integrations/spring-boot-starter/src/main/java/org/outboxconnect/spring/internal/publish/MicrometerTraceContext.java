@@ -12,13 +12,17 @@ import org.outboxconnect.client.OutboxWriter;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * The current span of Boot's tracer as W3C headers, whichever format the application propagates.
+ * Provides the current span of Boot's tracer as W3C headers, whichever format the application
+ * propagates.
  */
 final class MicrometerTraceContext {
 
   private MicrometerTraceContext() {}
 
-  /** Leaves the writer's default, OpenTelemetry, if the application has no tracer. */
+  /**
+   * Makes the writer take its trace context from the application's tracer. Without a tracer, the
+   * writer keeps its default, OpenTelemetry.
+   */
   static void configure(OutboxWriter.Builder writer, BeanFactory beans) {
     Tracer tracer = beans.getBeanProvider(Tracer.class).getIfUnique();
     if (tracer != null && !tracer.equals(Tracer.NOOP)) {

@@ -25,7 +25,10 @@ final class OutsideSends {
     this.counter = counter;
   }
 
-  /** Throws if the policy is to fail. */
+  /**
+   * Counts a send outside a transaction, and logs its call site once. It throws instead of logging
+   * if the policy is to fail.
+   */
   void admit(String topic) {
     counter.accept(topic);
     String site = callSite(topic);
@@ -41,7 +44,10 @@ final class OutsideSends {
     }
   }
 
-  /** The caller may have caught an exception, and be sending a notice of that failure. */
+  /**
+   * Logs a send in a transaction that is already marked for rollback. The caller may have caught an
+   * exception, and be sending a notice of that failure.
+   */
   void reportDoomed(String topic) {
     String site = callSite(topic);
     if (logged.size() < MAX_CALL_SITES && logged.add("doomed " + site)) {
@@ -51,7 +57,10 @@ final class OutsideSends {
     }
   }
 
-  /** A suspended transaction has records for the topic, and commits later. */
+  /**
+   * Warns that a record can arrive out of order, because a suspended transaction has records for
+   * the same topic and commits later.
+   */
   void reportOvertaking(String topic) {
     warnOnce(
         "%s sends to topic [%s] while a suspended transaction has uncommitted records for it, so this record can arrive before those. This is logged once. [Hint: if their order matters, send them in one transaction]"

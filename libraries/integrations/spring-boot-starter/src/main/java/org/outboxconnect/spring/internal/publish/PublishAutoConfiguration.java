@@ -121,7 +121,10 @@ public final class PublishAutoConfiguration {
     return new EventForwarder(beans, properties);
   }
 
-  /** For templates, and for an application's own {@code OutboxProducer}. */
+  /**
+   * Gives Spring's transaction to Kafka templates, and to an application's own {@code
+   * OutboxProducer}.
+   */
   @Bean
   @ConditionalOnMissingBean
   CurrentTransaction outboxCurrentTransaction(

@@ -66,7 +66,8 @@ final class R2dbcOutbox implements ReactiveOutbox {
         .flatMap(
             transaction ->
                 ConnectionFactoryUtils.getConnection(connections)
-                    // Unlike JDBC, this reports whether the server has a transaction open.
+                    // Require an open transaction. Unlike in JDBC, isAutoCommit() reports whether
+                    // the server has one open.
                     .filter(connection -> !connection.isAutoCommit())
                     .flatMap(connection -> write(transaction, connection, converter.of(events))))
         .switchIfEmpty(Mono.error(Events::noTransaction));
@@ -86,7 +87,8 @@ final class R2dbcOutbox implements ReactiveOutbox {
         });
     return Flux.deferContextual(
             context -> {
-              // The writer reads the trace context from the thread.
+              // Build the commands in the scope of the subscriber's observation, because the writer
+              // reads the trace context from the thread.
               Supplier<List<OutboxWriter.Command>> commands = () -> writer.commands(batch);
               Optional<Observation> observation = context.getOrEmpty("micrometer.observation");
               return Flux.fromIterable(

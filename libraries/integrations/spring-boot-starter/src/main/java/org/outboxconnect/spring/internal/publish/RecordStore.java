@@ -8,7 +8,10 @@ interface RecordStore {
   /** The running transaction on the outbox's database. */
   Optional<Tracked> transaction();
 
-  /** Does not flush, because the caller may be an entity callback. */
+  /**
+   * Writes the event in the transaction. It does not flush JPA changes, because the caller may be
+   * an entity callback.
+   */
   void append(OutboxEvent event, Tracked transaction);
 
   /** Writes the event, and commits it at once. */

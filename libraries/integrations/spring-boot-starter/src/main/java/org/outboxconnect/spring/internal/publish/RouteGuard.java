@@ -7,8 +7,9 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Behind a lazy proxy, the first statement selects a transaction's database. If an event comes
- * first, this refuses an application statement that would have selected another one.
+ * Refuses an application statement that would have selected another database than an earlier event
+ * of its transaction did. Behind a lazy proxy, the first statement selects a transaction's
+ * database, even if that statement writes an event.
  */
 final class RouteGuard {
 
@@ -21,11 +22,14 @@ final class RouteGuard {
     this.router = router;
   }
 
-  /** Runs our own statements. */
+  /**
+   * Runs the starter's own statements, and remembers which database they select if they come first.
+   */
   void publish(Runnable statements) {
     if (!hasStatement && selectedByEvent == null) {
       Optional<Object> target = DataSources.currentTarget(router);
-      // A router that balances load gives another answer each time.
+      // Ask twice, and ignore a router that gives another answer each time, as one that balances
+      // load does.
       selectedByEvent =
           target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
     }

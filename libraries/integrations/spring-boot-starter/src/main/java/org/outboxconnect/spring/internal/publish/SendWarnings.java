@@ -25,7 +25,10 @@ final class SendWarnings {
     inlineCallback().map(warning::formatted).ifPresent(log::warnOnce);
   }
 
-  /** An owner that commits a failed transaction has not seen the exception. */
+  /**
+   * Warns after a rollback if the sender may not know that its records were discarded. If the owner
+   * of a failed transaction tried to commit it, the owner has not seen the exception.
+   */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {
       log.warnOnce(
@@ -39,11 +42,15 @@ final class SendWarnings {
     }
   }
 
-  /** The innermost one in the current stack. A method reference is named by its caller. */
+  /**
+   * Names the innermost send callback in the current stack, if it runs inside the transaction. A
+   * method reference is named by its caller.
+   */
   private static Optional<String> inlineCallback() {
     List<StackFrame> frames = StackWalker.getInstance().walk(all -> all.toList());
     List<StackFrame> callers = frames.stream().dropWhile(frame -> !runsCallback(frame)).toList();
-    // Otherwise the whole transaction runs in that callback.
+    // Require a transaction among the callback's callers. Otherwise the whole transaction runs in
+    // that callback.
     if (callers.stream().noneMatch(SendWarnings::isOfTransaction)) {
       return Optional.empty();
     }

@@ -33,7 +33,7 @@ final class SeparateTransaction {
   private final ObjectProvider<DataSourcePoolMetadataProvider> pools;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  /** The connections of the threads that wait here for another one. */
+  /** The number of connections that are held by threads which wait here for another one. */
   private final AtomicInteger heldByWaiters = new AtomicInteger();
 
   SeparateTransaction(ObjectProvider<DataSourcePoolMetadataProvider> pools) {
@@ -56,7 +56,10 @@ final class SeparateTransaction {
     }
   }
 
-  /** The thread that would complete a deadlock fails, which lets the others continue. */
+  /**
+   * Takes a further connection from the pool. The thread whose wait would complete a deadlock fails
+   * instead, which lets the others continue.
+   */
   private Connection borrow(DataSource source) throws SQLException {
     int held = heldConnections(source);
     try {
@@ -79,7 +82,10 @@ final class SeparateTransaction {
     }
   }
 
-  /** The error comes only after the pool's timeout, when the caller may have given up. */
+  /**
+   * Warns once if the whole pool is in use. The pool's own error comes only after its timeout, when
+   * the caller may have given up.
+   */
   private void warnIfExhausted(DataSource source) {
     if (!hasWarned.get()
         && poolOf(source).map(DataSourcePoolMetadata::getUsage).orElse(0f) >= 1
@@ -91,7 +97,7 @@ final class SeparateTransaction {
     }
   }
 
-  /** Not positive if it is unknown or unlimited. */
+  /** Returns the pool's maximum size, which is not positive if it is unknown or unlimited. */
   private int poolSize(DataSource source) {
     return poolOf(source).map(DataSourcePoolMetadata::getMax).orElse(0);
   }
@@ -103,7 +109,10 @@ final class SeparateTransaction {
         .findFirst();
   }
 
-  /** Behind a router or a lazy proxy, it is unknown which pool they are from, if any. */
+  /**
+   * Counts the connections of this data source that the thread holds. It returns 0 behind a router
+   * or a lazy proxy, where it is unknown which pool they are from, if any.
+   */
   private static int heldConnections(DataSource source) {
     if (DataSources.router(source).isPresent()
         || DataSources.unwrap(source, LazyConnectionDataSourceProxy.class).isPresent()) {
@@ -155,7 +164,10 @@ final class SeparateTransaction {
     connection.setAutoCommit(autoCommit);
   }
 
-  /** With open-in-view, a request keeps its connection between transactions. */
+  /**
+   * Finds the idle connection of an open Hibernate session. With open-in-view, a request keeps its
+   * connection between transactions.
+   */
   private static final class OpenSession {
     static @Nullable Connection connection(DataSource source) {
       for (var resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {

@@ -24,10 +24,10 @@ public final class SpringDataMongoInbox implements TransactionInbox {
   private final MongoDatabaseFactory databases;
   private final Function<String, MongoInbox> create;
 
-  /** By database, because a factory can choose one for each tenant. */
+  /** The inboxes by database name, because a factory can choose a database for each tenant. */
   private final Map<String, MongoInbox> inboxes = new ConcurrentHashMap<>();
 
-  /** Entries expire after the retention. */
+  /** Creates the inbox of a consumer, whose entries expire after the retention. */
   public SpringDataMongoInbox(
       TransactionManager manager, BeanFactory beans, String consumer, Duration retention) {
     SpringInternals.MONGO_SESSION.verify();

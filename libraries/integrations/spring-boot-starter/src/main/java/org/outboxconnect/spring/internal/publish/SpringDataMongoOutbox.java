@@ -33,7 +33,7 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   private final Events converter;
   private final BiConsumer<String, String> committed;
 
-  /** By database, because a factory can choose one for each tenant. */
+  /** The outboxes by database name, because a factory can choose a database for each tenant. */
   private final Map<String, MongoOutbox> outboxes = new ConcurrentHashMap<>();
 
   SpringDataMongoOutbox(

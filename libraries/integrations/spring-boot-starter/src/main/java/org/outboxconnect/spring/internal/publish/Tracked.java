@@ -27,21 +27,26 @@ import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** One transaction of {@link TransactionTracker}. Its callbacks run before all others. */
+/**
+ * The state of one transaction that {@link TransactionTracker} follows. Its callbacks run before
+ * all others.
+ */
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
 
-  /** The aggregates that it, or a transaction around it, has locked for its events. */
+  /** The aggregates that this transaction, or one around it, has locked for its events. */
   final Set<List<String>> locks = new LinkedHashSet<>();
 
-  /** The topics of its records. */
+  /** The topics to which this transaction has sent records. */
   final Set<String> topics = new HashSet<>();
 
   @Nullable Runnable wakeUp; // runs once after the commit
   @Nullable SendWarnings warnings; // null until it sends a record
 
-  /** If so, only the database can still prevent the commit. */
+  /**
+   * Whether it is too late for the last check, so that only the database can prevent the commit.
+   */
   boolean isPastLastCheck;
 
   private final PlatformTransactionManager manager;
@@ -49,7 +54,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private @Nullable DataSource guarded;
   private @Nullable RouteGuard route;
 
-  /** A connection that is bound later, or by an outer transaction, is not part of this one. */
+  /**
+   * The resources that belong to this transaction. A connection that is bound later, or by an outer
+   * transaction, is not among them.
+   */
   private final List<Object> resources;
 
   private Map<Runnable, Integer> afterCommit = new HashMap<>();
@@ -68,7 +76,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // The JDBC manager takes over the connection that an ended JPA transaction has left bound.
+    // Claim the manager's own resource even if it has an owner, because the JDBC manager takes over
+    // the connection that an ended JPA transaction has left bound.
     Object begun =
         manager instanceof ResourceTransactionManager own
             ? TransactionSynchronizationManager.getResource(own.getResourceFactory())
@@ -100,7 +109,10 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     return resource != null && resources.contains(resource);
   }
 
-  /** Hibernate runs callbacks of its own after it has committed, and before Spring says so. */
+  /**
+   * Whether the transaction is still open. It also asks Hibernate, which runs callbacks of its own
+   * after it has committed, and before Spring reports the commit.
+   */
   boolean isOpen() {
     return outcome == null && (hibernate == null || hibernate.isOpen());
   }
@@ -109,7 +121,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     return outcome != null && outcome == STATUS_ROLLED_BACK;
   }
 
-  /** Whether its connection is known to have nothing left to commit. */
+  /** Whether the transaction's connection is known to have nothing left to commit. */
   boolean hasReleased() {
     return hibernate != null
         ? hibernate.hasEnded()
@@ -126,7 +138,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     return id;
   }
 
-  /** Runs statements that are ours, and not the application's. */
+  /**
+   * Runs the starter's own statements, which the route guard must not take for the application's.
+   */
   void runOwn(Runnable statements) {
     if (route == null) {
       statements.run();
@@ -143,12 +157,15 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       try {
         holder.getConnection().createStatement().close(); // runs the hook
       } catch (SQLException unavailable) {
-        // Spring's savepoint fails in the same way.
+        // Ignore the failure, because Spring's savepoint fails in the same way.
       }
     }
   }
 
-  /** As a participant, so that the commit throws. The owner's own mark would roll back silently. */
+  /**
+   * Marks the transaction for rollback because an event is missing. It does so as a participant, so
+   * that the commit throws. The owner's own mark would roll back silently.
+   */
   void setRollbackOnly() {
     lacksEvent = true;
     TransactionStatus participant =
@@ -170,22 +187,29 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     }
   }
 
-  /** Sets what runs immediately before the commit. */
+  /** Sets the check that runs immediately before the commit. */
   void checkAtCommit(Runnable check) {
     lastCheck = () -> runOwn(check);
   }
 
-  /** After Spring's callbacks. Hibernate then flushes, and calls {@link #check} itself. */
+  /**
+   * Runs the last check after Spring's callbacks, unless it has to wait for Hibernate. Hibernate
+   * then flushes, and calls {@link #check} itself.
+   */
   void beforeManagerCommits() {
     flushing = true;
     isPastLastCheck = hibernate == null;
-    // The guard's mark can be checked only once, so that waits for the flush.
+    // With Hibernate, leave a guarded transaction's check until after the flush, because the
+    // guard's mark can be checked only once.
     if (hibernate == null || guarded == null || lacksEvent) {
       check();
     }
   }
 
-  /** Spring and Hibernate read their rollback-only flags before they run callbacks. */
+  /**
+   * Throws if the transaction must not commit. It reads the rollback-only flag again, because
+   * Spring and Hibernate read theirs before they run callbacks.
+   */
   private void check() {
     try {
       if (lacksEvent && execution.isRollbackOnly()) { // a rollback to a savepoint clears the flag
@@ -193,7 +217,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Spring would assume that it is rolled back, and its cleanup would commit it.
+      // Throw another type, and keep this exception for later. Spring would assume that the
+      // transaction is already rolled back, and its cleanup would commit it.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
     } catch (AbortedTransactionException aborted) {
@@ -202,14 +227,20 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     }
   }
 
-  /** Reports a refused commit as a rollback, now that it is one. */
+  /**
+   * Throws the {@link UnexpectedRollbackException} of a refused commit, now that the transaction
+   * has been rolled back.
+   */
   void reportRefusal() {
     if (refusal != null) {
       throw refusal;
     }
   }
 
-  /** Adds to what runs after the commit. Equal actions are counted, so they take no memory. */
+  /**
+   * Adds an action that runs after the commit. Equal actions are counted, so repeats take no
+   * further memory.
+   */
   void onCommit(Runnable action) {
     afterCommit.merge(action, 1, Integer::sum);
   }
@@ -232,8 +263,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * The events of a NESTED transaction that rolls back are never committed, and its locks are
-   * released.
+   * Discards the actions and locks that were added after the savepoint. The events of a NESTED
+   * transaction that rolls back are never committed, and its locks are released.
    */
   @Override
   public void savepointRollback(Object savepoint) {
@@ -245,8 +276,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * If a BEFORE_COMMIT callback throws UnexpectedRollbackException, Spring skips this, and reports
-   * a rollback that it has not made.
+   * Notes that Spring is really completing the transaction, and whether a participant has failed.
+   * If a BEFORE_COMMIT callback throws UnexpectedRollbackException, Spring skips this method, and
+   * reports a rollback that it has not performed.
    */
   @Override
   public void beforeCompletion() {
@@ -287,14 +319,15 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * After a callback's TransactionException, Spring skips the rollback, and its cleanup commits.
+   * Rolls the connection back directly. After a callback's TransactionException, Spring skips the
+   * rollback, and its cleanup would commit.
    */
   private void rollBack(DataSource source) {
     if (TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder) {
       try {
         holder.getConnection().rollback();
       } catch (SQLException broken) {
-        // Then it cannot commit either.
+        // Ignore the failure, because a connection that cannot roll back cannot commit either.
       }
     }
   }

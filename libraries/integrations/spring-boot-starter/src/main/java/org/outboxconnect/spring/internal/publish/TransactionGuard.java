@@ -36,7 +36,10 @@ final class TransactionGuard {
     hasFailed = true;
   }
 
-  /** Call it immediately before the commit. */
+  /**
+   * Throws if an event could not be written, or the transaction has ended early. Call it
+   * immediately before the commit.
+   */
   void requireIntact() throws SQLException {
     if (hasFailed) {
       throw missingEvent();

@@ -6,7 +6,7 @@ import org.outboxconnect.client.InboxOutcome;
 
 /** One consumer's inbox, written in Spring's current transaction. Thread-safe. */
 public interface TransactionInbox {
-  /** Returns an outcome for each ID. */
+  /** Records the IDs in the inbox, and returns an outcome for each. */
   List<InboxOutcome> record(List<UUID> ids);
 
   /** Undoes {@link #record}. Returns false if the transaction has failed, and must roll back. */

@@ -35,7 +35,10 @@ final class TransactionTracker implements BeanPostProcessor {
    */
   private static final ThreadLocal<Deque<Tracked>> STACK = ThreadLocal.withInitial(ArrayDeque::new);
 
-  /** For the listeners after ours. No callback follows them that could remove it. */
+  /**
+   * The thread's last ended transaction, for the transaction listeners that run after the
+   * starter's. The reference is weak, because no callback follows them that could remove it.
+   */
   private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
       ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
@@ -52,7 +55,10 @@ final class TransactionTracker implements BeanPostProcessor {
       this.manager = manager;
     }
 
-    /** A rollback to an earlier savepoint would remove the guard's. */
+    /**
+     * Sets the guards' marks before a nested transaction creates its savepoint. A rollback to an
+     * earlier savepoint would remove the savepoint that serves as a mark.
+     */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
       if (transaction.isNested()) {
@@ -75,7 +81,10 @@ final class TransactionTracker implements BeanPostProcessor {
       }
     }
 
-    /** Runs after all BEFORE_COMMIT callbacks. What it throws rolls the transaction back. */
+    /**
+     * Starts the last check, after all BEFORE_COMMIT callbacks. An exception from it rolls the
+     * transaction back.
+     */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
       find(transaction).ifPresent(Tracked::beforeManagerCommits);
@@ -141,7 +150,10 @@ final class TransactionTracker implements BeanPostProcessor {
     return all().findFirst().filter(innermost -> !innermost.isOpen()).isPresent();
   }
 
-  /** Includes those that are suspended, and those that run their last callbacks. */
+  /**
+   * Returns the thread's transactions, including those that are suspended, and those that are
+   * running their last callbacks.
+   */
   static Stream<Tracked> all() {
     Deque<Tracked> stack = STACK.get();
     stack.removeIf(each -> each.execution.isCompleted()); // some failures reach no listener
