@@ -17,7 +17,10 @@ import org.outboxconnect.smt.OutboxHeaders;
 import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.OutboxRecord;
 
-/** The SMTs and predicates. Ours are validated by configuring them. */
+/**
+ * Checks a connector's SMTs and predicates. This project's own plugins are validated by configuring
+ * them.
+ */
 final class ChainRules {
 
   private static final String KEY = "transforms";
@@ -51,7 +54,8 @@ final class ChainRules {
   }
 
   /**
-   * Returns whether the plugin is ours or invalid, so that nothing else is left to say about it.
+   * Validates a plugin of this project by configuring it, and reports a plugin that Connect cannot
+   * load. Returns true in both cases, because the plugin then needs no further checks.
    */
   private static boolean configure(Setup setup, Plugin smt) {
     Configurable plugin =
@@ -99,7 +103,8 @@ final class ChainRules {
   private static void foreign(Setup setup, Plugin smt, boolean beforeRouter) {
     String key = smt.key("type");
     String predicate = smt.predicate().type();
-    // Whether a predicate on the topic or a header selects events cannot be known here.
+    // Treat the finding as an error only if the SMT is certain to run for events. Whether a
+    // predicate on the topic or a header selects events cannot be known here.
     boolean certain =
         predicate.isEmpty()
             || predicate.equals("IsOutboxInsert")
@@ -231,7 +236,8 @@ final class ChainRules {
                   + (setup.isOneTable() ? "outbox-one-table.json" : "outbox-cdc.json")));
     } else if (setup.usesOurSchema()) {
       Map<String, String> chain = new HashMap<>(setup.config);
-      chain.remove(setup.model.ruleKey("on.violation")); // it has the rule cannot-park
+      // Leave out on.violation, which the rule cannot-park checks.
+      chain.remove(setup.model.ruleKey("on.violation"));
       setup.rejected("chain-order", CdcValidation.validateChain(chain));
       if (setup.model.transform("OutboxHeaders").isEmpty()) {
         setup.error(

@@ -16,19 +16,23 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one connector, as text.
+ * The settings of one connector, as strings.
  *
- * @param name from beside the config, if there
- * @param config keys in the order of the file
- * @param doubled keys that occur twice: the last one counts
- * @param notText keys whose value is null, an array or an object; they aren't in {@code config}
+ * @param name the connector's name, if the file has one beside the {@code config} object
+ * @param config the settings, in the order of the file
+ * @param doubled the keys that occur twice; the last value counts
+ * @param notText the keys whose value is null, an array or an object; they are not in {@code
+ *     config}
  */
 record ConnectorFile(
     Optional<String> name, Map<String, String> config, List<String> doubled, List<String> notText) {
   private static final String FORM =
       "a connector file is one JSON object, {\"name\": …, \"config\": {…}}";
 
-  /** A connector with every key that Debezium and Connect define has a few hundred. */
+  /**
+   * The most keys that a file may have. A connector with every key that Debezium and Connect define
+   * has only a few hundred.
+   */
   private static final int MAX_KEYS = 1_000;
 
   private static final JsonFactory JSON = new JsonFactory();
@@ -55,7 +59,7 @@ record ConnectorFile(
     }
   }
 
-  /** Reads the one document of a parser. */
+  /** Reads a single JSON document from a parser. */
   private static final class Reader {
 
     private final JsonParser parser;
@@ -93,7 +97,10 @@ record ConnectorFile(
       }
     }
 
-    /** What stood before {@code config} is the connector's name and what Connect adds to it. */
+    /**
+     * Discards the members that were read before {@code config}, except for the connector's name.
+     * The others are fields that Connect adds, not settings.
+     */
     private void forgetOuter() {
       name = Optional.ofNullable(config.get("name"));
       config.clear();

@@ -6,13 +6,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.operations.internal.server.Outbox;
 
-/** The settings that OutboxCdcSource owns, but that Debezium's own class leaves to the user. */
+/**
+ * Checks the settings that {@code OutboxCdcSource} controls itself, but that Debezium's {@code
+ * PostgresConnector} leaves to the user.
+ */
 final class DebeziumRules {
 
   private static final String HEARTBEAT_QUERY = "heartbeat.action.query";
   private static final long MAX_HEARTBEAT_MILLIS = 20_000;
 
-  /** With a default worker's offset flush, this stays below the monitor's three minutes. */
+  /**
+   * The longest heartbeat interval that the one-table setup may have without a warning. Together
+   * with a worker's default offset flush interval, it stays below the monitor's threshold of three
+   * minutes.
+   */
   private static final long MAX_ONE_TABLE_HEARTBEAT_MILLIS = 60_000;
 
   private static final Pattern BEAT =
@@ -169,7 +176,8 @@ final class DebeziumRules {
     }
     String converting = "event.converting.failure.handling.mode";
     if (setup.isNot(converting, "fail")) {
-      // Debezium's default does no harm to text, uuid and jsonb columns, which always convert.
+      // Only warn if the key is not set. Debezium's default does no harm to text, uuid and jsonb
+      // columns, which always convert.
       setup.report(
           setup.has(converting),
           "columns-skipped",

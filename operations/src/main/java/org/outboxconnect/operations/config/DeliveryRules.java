@@ -10,7 +10,10 @@ import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 import org.outboxconnect.contract.internal.connector.Plugin;
 
-/** What Connect does with a record after the SMTs: errors, converters and producer. */
+/**
+ * Checks the settings that apply to a record after the SMTs: error handling, converters and the
+ * producer.
+ */
 final class DeliveryRules {
 
   private static final String OVERRIDE = "producer.override.";
@@ -99,7 +102,10 @@ final class DeliveryRules {
     }
   }
 
-  /** The simple class name of the connector's converter, or else of the worker's. */
+  /**
+   * Returns the simple class name of the connector's converter, or else of the worker's, without
+   * the word {@code Converter}.
+   */
   private String converter(String key) {
     return (setup.has(key) ? setup.value(key) : setup.ofWorker(key))
         .replaceFirst(".*\\.", "")
@@ -218,6 +224,7 @@ final class DeliveryRules {
 
   private void order() {
     long inFlight = Setup.parse(producer(IN_FLIGHT)).orElse(1L);
+    // The producer is idempotent only if that is enabled, directly or through exactly-once support.
     // Unlike other producers, Connect's is not idempotent by default.
     boolean idempotent =
         producer("enable.idempotence").equals("true")
@@ -263,7 +270,7 @@ final class DeliveryRules {
     for (String key : setup.config.keySet()) {
       ConfigDef.ConfigKey definition =
           key.startsWith(OVERRIDE) ? declared.get(key.substring(OVERRIDE.length())) : null;
-      // Only the worker can load a class.
+      // Skip settings that name a class, because only the worker can load it.
       if (definition != null
           && definition.type != ConfigDef.Type.CLASS
           && !setup.isReference(key)

@@ -11,7 +11,10 @@ import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 import org.outboxconnect.contract.internal.connector.Plugin;
 
-/** Debezium's table and column filters. A file does not say which table is the outbox. */
+/**
+ * Checks Debezium's table and column filters. A connector file does not say which table is the
+ * outbox, so the rules use the tables that the include list names, or else {@code public.outbox}.
+ */
 final class FilterRules {
 
   private static final String INCLUDE = "table.include.list";
@@ -95,7 +98,8 @@ final class FilterRules {
             .isPresent();
     String heartbeats = "public.outbox_heartbeat";
     if (setup.isOneTable()) {
-      // Its publication has only the outbox, unless Debezium creates that publication.
+      // Require a table filter only if Debezium creates the publication. Otherwise the publication
+      // of the one-table setup contains only the outbox.
       if (!filtered && setup.isNot("publication.autocreate.mode", "disabled|no_tables")) {
         setup.error(
             "tables-not-limited",

@@ -3,11 +3,11 @@ package org.outboxconnect.operations.config;
 import java.util.Objects;
 
 /**
- * One thing that is wrong with a connector file. No part of it holds the value of a secret.
+ * One problem in a connector file. No component contains the value of a secret.
  *
  * @param rule stable name of the rule, as listed in docs/reference/connector-check.md
- * @param severity whether to stop here
- * @param key the setting it is about; of a chain or several files, the one to look at first
+ * @param severity whether the problem is an error or a warning
+ * @param key the setting concerned; for an SMT chain or several files, the one to look at first
  * @param message the setting, what was found there, and the effect
  * @param hint what to do
  */
@@ -22,7 +22,7 @@ public record Finding(String rule, Severity severity, String key, String message
     Objects.requireNonNull(hint, "hint");
   }
 
-  /** One line for people: severity, rule, message and hint. */
+  /** Formats the finding as one readable line with its severity, rule, message and hint. */
   @Override
   public String toString() {
     return "%s %s: %s. [Hint: %s]".formatted(severity, rule, message, hint);

@@ -16,7 +16,10 @@ import org.outboxconnect.connect.internal.cdc.CdcValidation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 
-/** The file's keys, and the offline validation of our own connectors. */
+/**
+ * Checks the keys of a connector file, and runs the offline validation of this project's
+ * connectors.
+ */
 final class KeyRules {
 
   static final Set<String> DEBEZIUM_KEYS = readDebeziumKeys();
@@ -30,7 +33,10 @@ final class KeyRules {
           "column.whitelist", "column.include.list",
           "column.blacklist", "column.exclude.list");
 
-  /** The polling connector requires either the first three or the last. */
+  /**
+   * The keys that locate the database. The polling connector requires either the first three or the
+   * last.
+   */
   private static final Set<String> ADDRESS_KEYS =
       Set.of("database.hostname", "database.dbname", "database.user", "database.url");
 
@@ -118,7 +124,10 @@ final class KeyRules {
     }
   }
 
-  /** Replaces references with the default, or with a placeholder if the key is required. */
+  /**
+   * Returns the settings without references to config providers. A reference is removed so that the
+   * default applies, or replaced with a placeholder if the key is required.
+   */
   private static Map<String, String> resolved(Setup setup, ConfigDef definition) {
     Map<String, String> settings = new HashMap<>(setup.config);
     settings.keySet().removeIf(setup::isReference);
@@ -134,7 +143,11 @@ final class KeyRules {
     return settings;
   }
 
-  /** OutboxCdcSource rejects a misspelt key. Otherwise the other rules judge the default. */
+  /**
+   * Reports misspelt and renamed keys. A misspelt Debezium key is an error for {@code
+   * OutboxCdcSource}, which rejects it. Otherwise it is a warning, and the other rules check the
+   * default value that applies instead.
+   */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())
         .forEach(

@@ -3,7 +3,9 @@ package org.outboxconnect.operations.config;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** References to config providers: {@code ${provider:key}} and {@code ${provider:path:key}}. */
+/**
+ * Parses references to config providers: {@code ${provider:key}} and {@code ${provider:path:key}}.
+ */
 final class References {
 
   private static final Pattern REFERENCE =
@@ -12,7 +14,7 @@ final class References {
   private References() {}
 
   /**
-   * One reference.
+   * One reference to a config provider.
    *
    * @param provider name of the provider
    * @param path what is between provider and key; empty for variables

@@ -10,7 +10,10 @@ import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.records.internal.guard.UnknownKeys;
 
-/** Debezium's EventRouter, which validates little before the first event. */
+/**
+ * Checks the settings of Debezium's EventRouter, which itself validates little before the first
+ * event.
+ */
 final class RouterRules {
 
   private static final String ID = "table.field.event.id";
@@ -32,7 +35,10 @@ final class RouterRules {
               "route.by.field",
               "aggregate_type"));
 
-  /** A test compares these and {@link #OTHER_KEYS} with Debezium's. */
+  /**
+   * The default values of EventRouter's settings. A test compares these and {@link #OTHER_KEYS}
+   * with Debezium's.
+   */
   static final Map<String, String> DEFAULTS =
       Map.of(
           ID,
@@ -193,7 +199,8 @@ final class RouterRules {
     }
     String topic;
     try {
-      // The empty alternative always matches, so the replacement's groups are always resolved.
+      // Compute the topic of a sample aggregate type. The added empty alternative always matches,
+      // so the replacement's groups are always resolved.
       topic = Pattern.compile(value(REGEX) + "|").matcher("order").replaceFirst(value(REPLACEMENT));
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       setup.error(

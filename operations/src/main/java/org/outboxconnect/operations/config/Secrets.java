@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
-/** Which keys hold secrets, and how a value may be shown. */
+/** Decides which keys hold secrets, and how a value may be shown in a message. */
 final class Secrets {
 
   private static final Pattern WORDS =
@@ -13,7 +13,10 @@ final class Secrets {
           "password|passphrase|secret|token|credential|jaas|api.?key|private.?key|keystore\\.key"
               + "|auth\\.user\\.info|connection.?string");
 
-  /** What is named after a secret and says where or how. */
+  /**
+   * Matches keys that are named after a secret but only say where it is or how it is used, such as
+   * a token's URL.
+   */
   private static final Pattern PLACE =
       Pattern.compile(".*\\.(url|path|file|location|class|ms|seconds|name|id|type|aud|scope)");
 
@@ -30,7 +33,10 @@ final class Secrets {
     return WORDS.matcher(name).find() && !PLACE.matcher(name).matches();
   }
 
-  /** Whether the value holds the secret itself; a JAAS line may hold both, name and reference. */
+  /**
+   * Whether the value contains the secret itself instead of a reference to it. In a JAAS line only
+   * the secrets count, because it may combine a literal user name with a reference.
+   */
   static boolean isPlain(String key, String value) {
     if (value.isBlank()) {
       return false;
@@ -51,7 +57,7 @@ final class Secrets {
     return false;
   }
 
-  /** The value in brackets, unless it could hold a secret. */
+  /** Formats a value in brackets for a message, or hides it if it could contain a secret. */
   static String shown(String key, String value) {
     boolean hidden =
         isSecret(key)

@@ -1,7 +1,7 @@
 package org.outboxconnect.operations.config;
 
 /**
- * What the database server can serve, for a check without a connection.
+ * The replication limits of a database server, for a check that does not connect to it.
  *
  * @param maxReplicationSlots setting {@code max_replication_slots}
  * @param maxWalSenders setting {@code max_wal_senders}

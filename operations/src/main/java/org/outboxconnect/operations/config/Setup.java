@@ -19,7 +19,10 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 /** The settings that are being checked, and the findings so far. */
 final class Setup {
 
-  /** Only those that a rule reads. A test compares them with Debezium's. */
+  /**
+   * Debezium's default values, for only those settings that a rule reads. A test compares them with
+   * Debezium's.
+   */
   static final Map<String, String> DEBEZIUM_DEFAULTS =
       Map.of(
           "database.port", "5432",
@@ -87,9 +90,10 @@ final class Setup {
   }
 
   /**
-   * Whether the connector is that of the one-table setup: Debezium's class with our SMTs, and
-   * nothing of the full installation. A copy that has lost its heartbeat counts only without a
-   * table filter, which the full installation needs for its heartbeat table.
+   * Whether the connector belongs to the one-table setup: it uses {@code PostgresConnector} with
+   * our SMTs, and nothing of the full installation. A connector without that setup's heartbeat
+   * query counts only if it has no table filter, which the full installation needs for its
+   * heartbeat table.
    */
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");
@@ -102,7 +106,10 @@ final class Setup {
         && (heartbeat.contains("'outbox-heartbeat'") || !hasTableFilter);
   }
 
-  /** The value or its default; empty if there is none, or if a config provider supplies it. */
+  /**
+   * Returns a setting's value or its default; empty if there is none, or if a config provider
+   * supplies it.
+   */
   String value(String key) {
     return isReference(key) ? "" : config.getOrDefault(key, defaults.getOrDefault(key, "")).strip();
   }
@@ -170,7 +177,10 @@ final class Setup {
     return DECIDES_PARTITION.matcher(key).matches();
   }
 
-  /** A fix, with its side effect if it can change the partition of an aggregate's events. */
+  /**
+   * Returns the text of a fix. If the fix can change the partition of an aggregate's events, a
+   * warning about that is appended.
+   */
   static String movingKeys(boolean moves, String fix) {
     return moves
         ? fix

@@ -1,6 +1,6 @@
 package org.outboxconnect.operations.config;
 
-/** How bad a {@link Finding} is. */
+/** The severity of a {@link Finding}. */
 public enum Severity {
   /** An error: the setting loses, corrupts, reorders or blocks events. */
   REFUSED,

@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
-/** What several connectors must not share, and how many one server can serve. */
+/**
+ * Checks that several connectors share nothing that must be unique, and that one server can serve
+ * them all.
+ */
 final class Together {
 
   private final List<Finding> findings = new ArrayList<>();
@@ -79,7 +82,10 @@ final class Together {
     return List.copyOf(together.findings);
   }
 
-  /** The value of a key within its scope. Equal references count as equal values. */
+  /**
+   * Returns a key's value followed by the values of the keys that scope it, for comparison between
+   * connectors. Equal references to config providers count as equal values.
+   */
   private static String on(Setup setup, String key, String... scope) {
     Function<String, String> value =
         name -> setup.config.getOrDefault(name, setup.value(name)).strip();

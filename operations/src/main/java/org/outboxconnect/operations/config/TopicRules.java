@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.outboxconnect.contract.internal.connector.Plugin;
 
-/** The topics that Connect creates. */
+/** Checks the settings of the topics that Connect creates. */
 final class TopicRules {
 
-  /** What a batch and a request need beyond the bytes that the guard counts. */
+  /** The bytes that a batch and a request need in addition to those that the guard counts. */
   private static final long OVERHEAD = 4_096;
 
   private TopicRules() {}

@@ -3,8 +3,9 @@ package org.outboxconnect.operations.config;
 import org.outboxconnect.contract.internal.Hinted;
 
 /**
- * The text is no connector file: no JSON, or no object. The message says where, and never repeats
- * the text, which may hold secrets; for the same reason there is no cause.
+ * Thrown if a text is not a connector file, because it is not JSON or not an object. The message
+ * gives the position and never repeats the text, which may contain secrets. For the same reason,
+ * the exception has no cause.
  */
 public final class UnreadableConnectorException extends RuntimeException implements Hinted.Failure {
 
