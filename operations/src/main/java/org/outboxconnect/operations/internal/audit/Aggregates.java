@@ -3,7 +3,10 @@ package org.outboxconnect.operations.internal.audit;
 import java.util.Arrays;
 import org.apache.commons.codec.digest.MurmurHash2;
 
-/** The keys of the audited rows, by number, and what their topics have shown of them so far. */
+/**
+ * Stores the keys of the audited rows, identified by number, and what has been read for each key
+ * from its topic so far.
+ */
 final class Aggregates {
 
   private final HashIndex index;
@@ -33,7 +36,7 @@ final class Aggregates {
     }
     hashes[size] = hash(key);
     partitionHashes[size] =
-        MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE; // as Kafka's partitioner
+        MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE; // same hash as Kafka's partitioner
     topics[size] = topic;
     index.add(hashes[size] + topic, size);
     return size++;
@@ -44,7 +47,7 @@ final class Aggregates {
     return index.find(hash + topic, each -> hashes[each] == hash && topics[each] == topic);
   }
 
-  /** FNV-1a. */
+  /** Computes the 64-bit FNV-1a hash of a key. */
   private static long hash(byte[] key) {
     long hash = 0xCBF29CE484222325L;
     for (byte each : key) {
@@ -57,12 +60,15 @@ final class Aggregates {
     return topics[aggregate];
   }
 
-  /** Where Kafka's default partitioner sends the key. */
+  /** Returns the partition to which Kafka's default partitioner sends the key. */
   int defaultPartition(int aggregate, int partitionCount) {
     return partitionHashes[aggregate] % partitionCount;
   }
 
-  /** The row with the highest position that has arrived, or {@link HashIndex#NONE}. */
+  /**
+   * Returns the aggregate's row with the highest position among those whose record has arrived, or
+   * {@link HashIndex#NONE}.
+   */
   int newestRow(int aggregate) {
     return newestRows[aggregate];
   }

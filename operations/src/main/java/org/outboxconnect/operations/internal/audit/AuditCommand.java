@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     })
 public final class AuditCommand extends Subcommand {
 
-  /** The heap for everything but the rows. */
+  /** The heap that is reserved for everything but the rows. */
   private static final long RESERVED_BYTES = 72L << 20;
 
   private static final int MAX_LIMIT = 10_000;
@@ -137,14 +137,18 @@ public final class AuditCommand extends Subcommand {
   private record Audit(
       Context context, Routing routing, OutboxReader reader, Duration slotWait, Report report) {
 
-    /** Rows come first: whatever was published at their snapshot is in the topics afterwards. */
+    /**
+     * Compares one part of the outbox with the topics. It reads the rows first, because whatever
+     * was published at the time of their snapshot is in the topics afterwards.
+     */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());
       Comparison comparison =
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
       boolean confirmed = comparison.dependsOnSlot() && reader.awaitSlots(slotWait);
-      // In this order: an event is held before its slot passes it, and until Kafka has it.
+      // Read the held events after waiting for the slot, and before reading the topics again. An
+      // event is held before its slot passes it, and stays held until Kafka has it.
       reader.readHeld(comparison::noteHeld);
       if (confirmed) {
         topics.readOn(comparison.topicNames(), comparison::compare);

@@ -20,8 +20,9 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
 
 /**
- * Sums the headers that a row should give its record. A record can have more, from Debezium or
- * other SMTs, so each distinct list of names is kept as a numbered shape.
+ * Computes checksums of a payload and of the headers that a row should give its record. A record
+ * can have more headers, from Debezium or other SMTs, so each distinct list of expected names is
+ * kept as a numbered shape.
  */
 final class Checksums {
 
@@ -30,7 +31,10 @@ final class Checksums {
 
   private static final int MAX_NAME_CHARACTERS = 200_000;
 
-  /** Instrumented workers replace the trace context, and replays their own headers. */
+  /**
+   * The headers that are not compared. Instrumented workers replace the trace context, and replays
+   * replace their own headers.
+   */
   private static final Set<String> IGNORED =
       Set.of(
           "traceparent", "tracestate", "baggage", "outboxReplayId", "outboxReplayFor", "eventId");
@@ -43,7 +47,7 @@ final class Checksums {
   private long uncompared;
 
   Checksums(HeaderSelection selection) {
-    // createdAt may have been turned on after older rows were sent.
+    // Do not expect the createdAt header, which may have been turned on after older rows were sent.
     this.selection = new HeaderSelection(selection.included(), selection.excluded(), false, "");
   }
 
@@ -70,8 +74,8 @@ final class Checksums {
       HeaderSet.of(row, selection)
           .forEach(
               (name, value) -> {
-                // With cloudevents.source, the relay replaces or drops some of a row's own ce_
-                // headers.
+                // Skip the ce_ headers too. With cloudevents.source, the relay replaces or drops
+                // some of those that the row has.
                 if (!IGNORED.contains(name) && !name.startsWith(CloudEvents.PREFIX)) {
                   names.add(name);
                   update(value.getBytes(UTF_8));
@@ -87,7 +91,9 @@ final class Checksums {
     Short known = numbers.get(names);
     if (known != null) {
       return known;
-    } else if (nameCharacters > MAX_NAME_CHARACTERS) { // eventType alone limits shapes to 22,223
+    } else if (nameCharacters > MAX_NAME_CHARACTERS) {
+      // This limit also keeps a shape's number within a short: the name eventType alone limits the
+      // shapes to 22,223.
       uncompared++;
       return UNCOMPARED;
     }
@@ -107,7 +113,10 @@ final class Checksums {
     return row.shape() == UNCOMPARED || (int) crc.getValue() == row.headers();
   }
 
-  /** UTF-8 has no byte 0xFE or 0xFF, so they can end a value and stand for none. */
+  /**
+   * Adds a value to the checksum, followed by 0xFE, or adds only 0xFF for null. Neither byte occurs
+   * in UTF-8, so neither can be mistaken for text.
+   */
   private void update(byte @Nullable [] value) {
     if (value != null) {
       crc.update(value);
@@ -115,7 +124,10 @@ final class Checksums {
     crc.update(value == null ? 0xFF : 0xFE);
   }
 
-  /** The rows whose header names did not fit. */
+  /**
+   * Returns the number of rows whose headers were not compared because too many header names were
+   * already stored.
+   */
   long uncompared() {
     return uncompared;
   }

@@ -21,10 +21,13 @@ import org.outboxconnect.operations.internal.audit.Report.Example;
 import org.outboxconnect.operations.internal.audit.Report.Kind;
 import org.outboxconnect.operations.internal.audit.Rows.Flag;
 
-/** One pass: takes rows, then records, and then judges the rows that have not arrived. */
+/**
+ * Runs one pass of the audit. It receives the rows, then compares the records with them, and
+ * finally classifies the rows whose record has not arrived.
+ */
 final class Comparison implements Consumer<Row> {
 
-  /** Stands for a null key, and is no UTF-8. */
+  /** The placeholder for a null key. It is not valid UTF-8, so no aggregate ID equals it. */
   private static final byte[] NO_KEY = {-1, 'n', 'o', 'n', 'e', -1};
 
   private final Routing routing;
@@ -37,7 +40,10 @@ final class Comparison implements Consumer<Row> {
   private final Map<String, Integer> topicsByName = new HashMap<>();
   private final Map<String, Integer> topicsByType = new HashMap<>();
 
-  /** Topics with keys outside their default partition, so that a missing one could be anywhere. */
+  /**
+   * The topics that have keys outside their default partition. A missing record of such a topic
+   * could have been in any partition.
+   */
   private final Set<String> repartitioned = new HashSet<>();
 
   Comparison(int capacity, Routing routing, Topics topics, Report report) {
@@ -87,7 +93,10 @@ final class Comparison implements Consumer<Row> {
     return topicsByName.keySet();
   }
 
-  /** Records without a row are not judged: their events were transient, or have been cleaned up. */
+  /**
+   * Compares a record with its row. Records without a row are not reported, because their events
+   * were transient or have been cleaned up.
+   */
   void compare(ConsumerRecord<byte[], byte[]> record) {
     int topic = topicsByName.getOrDefault(record.topic(), NONE);
     int aggregate = aggregates.find(topic, requireNonNullElse(record.key(), NO_KEY));
@@ -135,7 +144,10 @@ final class Comparison implements Consumer<Row> {
     }
   }
 
-  /** Returns whether this is the first record of the row, replays aside. */
+  /**
+   * Records that a row's record has arrived. Returns whether this is the row's first record, not
+   * counting replays.
+   */
   private boolean noteArrival(int row, ConsumerRecord<byte[], byte[]> record) {
     if (record.headers().lastHeader("outboxReplayId") != null) {
       if (rows.set(row, Flag.REPLAYED)) {
@@ -167,7 +179,10 @@ final class Comparison implements Consumer<Row> {
     }
   }
 
-  /** Once Kafka has removed an event's first record, a duplicate looks like a late arrival. */
+  /**
+   * Reports a record that arrived after a later event of its aggregate. It reports nothing if Kafka
+   * may have removed the event's first record, because a duplicate then looks like a late arrival.
+   */
   private void compareOrder(int row, int aggregate, ConsumerRecord<byte[], byte[]> record) {
     int newest = aggregates.newestRow(aggregate);
     if (newest == NONE || rows.position(row) > rows.position(newest)) {
@@ -263,7 +278,10 @@ final class Comparison implements Consumer<Row> {
     return partitions.anyMatch(each -> rows.createdMillis(row) <= topics.deletedUntil(topic, each));
   }
 
-  /** Compaction removes a record only for a later one with its key. */
+  /**
+   * Whether compaction may have removed the row's record. Compaction removes a record only if a
+   * later one has the same key.
+   */
   private boolean mayBeCompacted(int row) {
     int aggregate = rows.aggregate(row);
     int newest = aggregates.newestRow(aggregate);

@@ -31,7 +31,10 @@ final class HashIndex {
     return NONE;
   }
 
-  /** Mixes the bits first, because IDs can be consecutive. */
+  /**
+   * Returns the slot at which the search for a hash starts. It mixes the bits first, because IDs
+   * can be consecutive.
+   */
   private int firstSlot(long hash) {
     long mixed = (hash ^ (hash >>> 32)) * 0x9E3779B97F4A7C15L;
     return (int) (((mixed >>> 32) * slots.length) >>> 32);

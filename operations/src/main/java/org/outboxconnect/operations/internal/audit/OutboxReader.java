@@ -20,15 +20,21 @@ import org.postgresql.copy.CopyOut;
 /** Reads the rows of an outbox that match a filter. */
 record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
 
-  /** Null matches everything. */
+  /** The conditions that select the rows to audit. A null component matches every row. */
   record Filter(@Nullable String aggregateType, @Nullable String since, @Nullable String until) {}
 
-  /** The rows of the aggregates whose hash has one remainder. */
+  /**
+   * The rows of one pass: those whose aggregate ID has a hash that leaves the remainder {@code
+   * number} when divided by {@code of}.
+   */
   record Part(int number, int of) {}
 
   private static final int COPY_HEADER_BYTES = 19;
 
-  /** Leaves out the copies that a replay writes for the polling relay. */
+  /**
+   * The query that builds the FROM and WHERE clauses for the audited rows. They leave out the
+   * copies that a replay writes for the polling relay.
+   */
   private static final String SOURCE =
       """
       SELECT concat_ws(' AND ',
@@ -38,7 +44,10 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
         'created_at >= ' || quote_literal(?::text), 'created_at < ' || quote_literal(?::text))
       """;
 
-  /** COPY streams one row at a time, whatever the size of the payloads. */
+  /**
+   * The statement that reads the audited rows. It uses COPY, which streams one row at a time,
+   * whatever the size of the payloads.
+   */
   private static final String COPY =
       """
       COPY (
@@ -103,7 +112,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       }
     } finally {
       if (copy.isActive()) {
-        copy.cancelCopy(); // or the rollback would wait forever
+        copy.cancelCopy(); // otherwise the rollback would wait forever
       }
     }
   }

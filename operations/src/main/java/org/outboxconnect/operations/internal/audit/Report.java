@@ -39,7 +39,7 @@ final class Report {
 
   record Total(String result, long events, String meaning) {}
 
-  /** One event; the record is partition@offset. */
+  /** One event that the report lists. {@code record} has the form partition@offset. */
   record Example(String result, String id, String topic, @Nullable String record, String detail) {}
 
   private final int limit;

@@ -15,7 +15,7 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
-/** How the relay of an outbox turns rows into records. */
+/** Describes how the relay of an outbox turns rows into records. */
 public final class Routing {
 
   /** The description of option {@code --topic-pattern}, escaped for picocli. */
@@ -51,7 +51,10 @@ public final class Routing {
     }
   }
 
-  /** Reads the connector's settings if {@code --connect} is given. A pattern overrides them. */
+  /**
+   * Returns the routing of an outbox, from its connector's settings if {@code --connect} is given.
+   * A pattern overrides the connector's topic names.
+   */
   public static Routing of(Context context, Outbox outbox, @Nullable String pattern) {
     List<Connector> connectors = context.hasConnect() ? context.connectorsOf(outbox) : List.of();
     if (connectors.isEmpty() && context.hasConnect()) {
@@ -60,7 +63,10 @@ public final class Routing {
     return of(connectors, pattern);
   }
 
-  /** Reads the settings of the first connector, if there is one. A pattern overrides them. */
+  /**
+   * Returns the routing of the first connector, or the default routing if there is none. A pattern
+   * overrides the topic names.
+   */
   public static Routing of(List<Connector> connectors, @Nullable String pattern) {
     ConnectorModel connector =
         connectors.isEmpty() ? new ConnectorModel(Map.of()) : connectors.get(0).model();
@@ -87,7 +93,7 @@ public final class Routing {
     }
   }
 
-  /** Says where the topic names come from. */
+  /** Returns a sentence that tells the user where the topic names come from. */
   public String describe() {
     return "Topic names are taken from %s, unless an event has an explicit topic."
         .formatted(source);

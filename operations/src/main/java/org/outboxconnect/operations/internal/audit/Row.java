@@ -29,7 +29,7 @@ final class Row implements OutboxRow {
   private final String headers;
   private final PayloadFormat format;
 
-  /** Each field follows its length, and none is NULL. */
+  /** Decodes a row. Each field is preceded by its length, and no field is NULL. */
   Row(ByteBuffer fields) {
     ByteBuffer id = ByteBuffer.wrap(next(fields));
     uuid = new UUID(id.getLong(), id.getLong());
@@ -60,7 +60,10 @@ final class Row implements OutboxRow {
     return field;
   }
 
-  /** The value of its record. A payload that does not have its format stays as it is stored. */
+  /**
+   * Returns the value that the row's record should have. A payload that is invalid for its format
+   * is returned as it is stored.
+   */
   byte @Nullable [] value() {
     try {
       if (envelope != null) {
@@ -72,7 +75,7 @@ final class Row implements OutboxRow {
     }
   }
 
-  /** Only the columns that headers are made of. */
+  /** Returns a column's text if headers are built from that column, and otherwise null. */
   @Override
   public @Nullable String nullableText(Column column) {
     return switch (column) {

@@ -6,13 +6,16 @@ import java.util.function.IntPredicate;
 /** The audited rows, by number, in primitive arrays. Only checksums of their content are kept. */
 final class Rows {
 
-  /** Of this class and {@link Aggregates}, with their indexes. */
+  /** The heap that one row needs in this class and {@link Aggregates}, including their indexes. */
   static final int BYTES_PER_ROW = 80;
 
   enum Flag {
     /** {@code published_at} is set. */
     PUBLISHED,
-    /** A fallback row or a held event, of which the position of the slot says nothing. */
+    /**
+     * The row is a fallback row or a held event, so the slot's position does not show whether it
+     * was delivered.
+     */
     WAITING,
     PARKED,
     QUARANTINED,
@@ -23,7 +26,10 @@ final class Rows {
     ALTERED
   }
 
-  /** Checksums of a row or record. The shape numbers the list of header names that was summed. */
+  /**
+   * The checksums of a row or record. {@code shape} is the number of the list of header names that
+   * the header checksum covers.
+   */
   record Content(int payload, int headers, short shape) {}
 
   private final HashIndex index;
@@ -55,7 +61,7 @@ final class Rows {
     highIds[size] = id.getMostSignificantBits();
     lowIds[size] = id.getLeastSignificantBits();
     positions[size] = position;
-    createdSeconds[size] = (int) Math.max(0, createdSecond); // unsigned
+    createdSeconds[size] = (int) Math.max(0, createdSecond); // read as unsigned
     aggregates[size] = aggregate;
     payloads[size] = content.payload();
     headers[size] = content.headers();
@@ -64,7 +70,10 @@ final class Rows {
     return size++;
   }
 
-  /** A row with this ID that passes the test. A partitioned outbox can have an ID twice. */
+  /**
+   * Finds a row that has this ID and passes the test. A partitioned outbox can contain the same ID
+   * twice.
+   */
   int find(UUID id, IntPredicate test) {
     long high = id.getMostSignificantBits();
     long low = id.getLeastSignificantBits();
@@ -88,7 +97,7 @@ final class Rows {
     return positions[row];
   }
 
-  /** Rounded down to the second. */
+  /** Returns the row's creation time in epoch milliseconds, rounded down to the second. */
   long createdMillis(int row) {
     return Integer.toUnsignedLong(createdSeconds[row]) * 1000;
   }
@@ -105,7 +114,7 @@ final class Rows {
     return (flags[row] & bit(flag)) != 0;
   }
 
-  /** Returns whether the flag is new. */
+  /** Sets a flag on a row, and returns true if it was not set before. */
   boolean set(int row, Flag flag) {
     boolean isNew = !is(row, flag);
     flags[row] |= bit(flag);

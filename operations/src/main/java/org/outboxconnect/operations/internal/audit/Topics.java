@@ -50,7 +50,10 @@ final class Topics {
     this.output = output;
   }
 
-  /** Continues where the previous call ended. A topic that does not exist has no records. */
+  /**
+   * Passes the topics' records to the visitor, continuing where the previous call ended. A topic
+   * that does not exist is treated as empty.
+   */
   void readOn(Set<String> names, Visitor visitor) throws ExecutionException, InterruptedException {
     try (Consumer<byte[], byte[]> consumer = kafka.consumer(SETTINGS)) {
       Set<TopicPartition> partitions = new HashSet<>();
@@ -60,7 +63,8 @@ final class Topics {
       if (partitions.isEmpty()) {
         return;
       }
-      // The high watermarks: an open transaction must not hide the committed records behind it.
+      // Read up to the high watermarks, so that an open transaction does not hide the committed
+      // records behind it.
       Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
       Map<TopicPartition, Long> starts = offsets(partitions, OffsetSpec.earliest());
       starts.forEach(this::noteStart);
@@ -147,7 +151,10 @@ final class Topics {
     }
   }
 
-  /** Also pauses the partitions that have been read. */
+  /**
+   * Returns the number of offsets that remain to be read, and pauses the partitions that have been
+   * read to their end.
+   */
   private static long remaining(Consumer<byte[], byte[]> consumer, Map<TopicPartition, Long> ends) {
     long remaining = 0;
     for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
@@ -165,7 +172,7 @@ final class Topics {
     return records;
   }
 
-  /** 0 if the topic does not exist. */
+  /** Returns the topic's number of partitions, or 0 if the topic does not exist. */
   int partitionCount(String topic) {
     return partitionCounts.getOrDefault(topic, 0);
   }
@@ -174,7 +181,10 @@ final class Topics {
     return compacted.contains(topic);
   }
 
-  /** An event that was created after this time cannot be among the deleted records. */
+  /**
+   * Returns the time up to which Kafka may have deleted the partition's records. An event that was
+   * created after this time cannot be among the deleted records.
+   */
   long deletedUntil(String topic, int partition) {
     return deletedUntil.getOrDefault(new TopicPartition(topic, partition), Long.MIN_VALUE);
   }

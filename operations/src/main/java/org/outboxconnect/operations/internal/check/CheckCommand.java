@@ -50,9 +50,9 @@ public final class CheckCommand extends Subcommand {
   private boolean separately;
 
   /**
-   * One finding.
+   * One finding, as the command reports it.
    *
-   * @param source the file; empty if it concerns several
+   * @param source the file; empty if the finding concerns several files
    */
   public record Row(
       String source, String severity, String rule, String key, String message, String fix) {

@@ -23,7 +23,10 @@ final class ConnectorFiles {
 
   private ConnectorFiles() {}
 
-  /** The file's connectors, by a label that names the file. The content decides the format. */
+  /**
+   * Returns a file's connectors as JSON, keyed by a label that names the file. The format is
+   * detected from the content and the file's extension.
+   */
   static Map<String, String> read(Path file) {
     String text = TextFile.read(file);
     String name = file.toString();

@@ -29,7 +29,10 @@ final class StrimziFile {
 
   private static final int MAX_CONNECTORS = 200;
 
-  /** Aliases repeat nodes, so a small file can stand for any number of them. */
+  /**
+   * The most YAML nodes that are visited in one file. Aliases repeat nodes, so a small file can
+   * expand to any number of them.
+   */
   private static final int MAX_NODES = 100_000;
 
   private final String file;
@@ -51,7 +54,10 @@ final class StrimziFile {
     return connectors;
   }
 
-  /** A List has its resources in {@code items}, and an OpenShift Template in {@code objects}. */
+  /**
+   * Collects the KafkaConnector resources in a node, including nested ones. A List has its
+   * resources in {@code items}, and an OpenShift Template in {@code objects}.
+   */
   private void collect(Node resource, List<Node> connectors) {
     visit(1);
     if (text(child(resource, "kind")).equals("KafkaConnector")) {
@@ -85,7 +91,8 @@ final class StrimziFile {
           .forEach(documents::add);
       return documents;
     } catch (YamlEngineException | StackOverflowError invalid) {
-      // The parser's message quotes the line, which may contain a password.
+      // Report only the position. The parser's message quotes the line, which may contain a
+      // password.
       String place =
           invalid instanceof MarkedYamlEngineException marked
               ? marked
@@ -102,13 +109,16 @@ final class StrimziFile {
     }
   }
 
-  /** Builds the text itself, so that the checker sees a key that occurs twice. */
+  /**
+   * Converts a resource to connector JSON. It builds the text by hand, so that the checker still
+   * sees a key that occurs twice.
+   */
   private String json(Node resource) {
     Optional<Node> spec = child(resource, "spec");
     List<String> members = new ArrayList<>();
     for (NodeTuple entry :
         spec.flatMap(node -> child(node, "config")).map(this::merged).orElse(List.of())) {
-      if (!key(entry).equals("connector.class")) { // the operator ignores it there
+      if (!key(entry).equals("connector.class")) { // Strimzi ignores this key in the config
         members.add(quoted(key(entry)) + ":" + value(entry.getValueNode()));
       }
     }
