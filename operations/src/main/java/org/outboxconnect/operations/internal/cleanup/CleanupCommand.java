@@ -79,7 +79,10 @@ public final class CleanupCommand extends Subcommand {
     return ExitCode.OK;
   }
 
-  /** Plans each round again, so that it includes new outboxes and consumers. */
+  /**
+   * Repeats the cleanup until the process is stopped. Each round is planned again, so that it
+   * includes new outboxes and consumers.
+   */
   private void repeat(Context context, Duration retention, Duration interval)
       throws InterruptedException {
     while (true) {

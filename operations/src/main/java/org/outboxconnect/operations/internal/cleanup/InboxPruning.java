@@ -38,7 +38,7 @@ final class InboxPruning {
       return report.deleted();
     }
     PruneReason reason = report.check().reasons().get(0);
-    // The library's hints name builder methods.
+    // Replace the library's hint where it names builder methods instead of command-line options.
     String problem = "Nothing was pruned. " + reason.problem();
     throw switch (reason.kind()) {
       case KAFKA_UNREADABLE ->

@@ -14,7 +14,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 /** The jobs of one cleanup. A job that fails does not keep the others from running. */
 final class Round {
 
-  /** Returns the number of rows that it changed. */
+  /** The action of a job, which returns the number of rows that it changed. */
   @FunctionalInterface
   interface Work {
     long run() throws SQLException;
@@ -78,7 +78,10 @@ final class Round {
     }
   }
 
-  /** A job that fails does not stop the plan, which therefore counts it as completed. */
+  /**
+   * Sets the output field {@code completed} to the jobs that succeeded. The plan's own list also
+   * has the failed jobs, because they do not stop the plan.
+   */
   void reportCompleted() {
     output.field("completed", completed);
   }

@@ -12,7 +12,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
  * Completes the outboxctl commands in a message with the addresses of this run, so that they work
- * when pasted. It leaves out passwords, and what comes from the environment.
+ * when pasted. It leaves out passwords, and values that come from the environment.
  */
 final class Advice {
 
@@ -22,7 +22,10 @@ final class Advice {
 
   private final RootCommand root;
 
-  /** Unlike the other commands, install needs to be told a schema outside the search path. */
+  /**
+   * The database of this run, once it is used. It supplies {@code --schema} for a schema outside
+   * the search path, which {@code install}, unlike the other commands, needs to be told.
+   */
   @Nullable PostgresDatabase database;
 
   Advice(RootCommand root) {

@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** The mixin of a command that changes something. */
+/**
+ * The options {@code --dry-run} and {@code --yes} of a command that changes something, and the code
+ * that applies its plan.
+ */
 public final class ChangeOptions {
 
   @Option(names = "--dry-run", order = 90, description = "Show the plan and change nothing.")
@@ -17,20 +20,21 @@ public final class ChangeOptions {
       description = "Apply the plan without asking.")
   private boolean yes;
 
-  // A command applies a second plan if it cannot derive that before the first one has run.
+  // The steps that were shown and completed, across all plans of this run. A command applies a
+  // second plan if it cannot derive that plan before the first one has run.
   private final List<String> shown = new ArrayList<>();
   private final List<String> completed = new ArrayList<>();
 
   /** Creates the options. */
   public ChangeOptions() {}
 
-  /** Whether nothing may be changed. */
+  /** Whether {@code --dry-run} is given, so that nothing may be changed. */
   public boolean isDryRun() {
     return dryRun;
   }
 
   /**
-   * Shows the plan, asks, and runs its steps in order.
+   * Shows the plan, asks for confirmation, and runs its steps in order.
    *
    * @return false if the command has had nothing to apply, or this is a dry run
    * @throws CommandException if the user declines

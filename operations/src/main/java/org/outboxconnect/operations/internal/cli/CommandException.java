@@ -15,17 +15,20 @@ public final class CommandException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** The input is invalid. */
+  /** Creates the exception for invalid input. */
   public static CommandException usage(String problem, String hint) {
     return new CommandException(ExitCode.USAGE, problem, hint);
   }
 
-  /** The input is valid, but the state of the installation does not permit the command. */
+  /**
+   * Creates the exception for a command whose input is valid, but which the state of the
+   * installation does not permit.
+   */
   public static CommandException refused(String problem, String hint) {
     return new CommandException(ExitCode.FINDINGS, problem, hint);
   }
 
-  /** A server did not answer, or rejected the login. */
+  /** Creates the exception for a server that did not answer, or that rejected the login. */
   public static CommandException unreachable(String problem, String hint) {
     return new CommandException(ExitCode.UNREACHABLE, problem, hint);
   }

@@ -20,10 +20,16 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** What one run of a command works with. Servers are contacted on first use. */
+/**
+ * Gives one run of a command its options, its output and its clients for the servers. Servers are
+ * contacted on first use.
+ */
 public final class Context implements AutoCloseable {
 
-  /** Counting the events of a replay can take this long. */
+  /**
+   * The timeout for stores other than PostgreSQL. Counting the events of a replay can take this
+   * long.
+   */
   private static final Duration STORE_TIMEOUT = Duration.ofMinutes(2);
 
   private final RootCommand options;
@@ -38,12 +44,12 @@ public final class Context implements AutoCloseable {
     this.output = output;
   }
 
-  /** Input, environment and clock. */
+  /** Returns the streams, environment and clock of this run. */
   public Terminal terminal() {
     return options.terminal;
   }
 
-  /** Where results go. */
+  /** Returns the output to which the command writes its results. */
   public Output output() {
     return output;
   }
@@ -58,7 +64,10 @@ public final class Context implements AutoCloseable {
     return options.valueOf("url", options.url).isPresent();
   }
 
-  /** The database; a usage error if none is named. */
+  /**
+   * Returns the PostgreSQL database. Throws a usage error if none is named, or if the URL names
+   * another kind of store.
+   */
   public PostgresDatabase database() {
     if (!hasDatabase()) {
       throw CommandException.usage(
@@ -78,7 +87,7 @@ public final class Context implements AutoCloseable {
     return database;
   }
 
-  /** Runs a step, and reports it if one of its commits waits for a standby. */
+  /** Runs a step, and prints a warning if one of its commits waits for a standby. */
   @SuppressWarnings("try") // the watch works in the background
   void runWatched(Plan.Action step) throws Exception {
     if (database == null) {
@@ -90,7 +99,10 @@ public final class Context implements AutoCloseable {
     }
   }
 
-  /** For a hint: the name of one of the installation's roles, or else a description. */
+  /**
+   * Returns the name of one of the installation's roles for use in a hint, or a description of the
+   * role if its name is unknown.
+   */
   public String role(String purpose) {
     String unknown = "the outbox's %s role".formatted(purpose);
     try {
@@ -102,7 +114,10 @@ public final class Context implements AutoCloseable {
     }
   }
 
-  /** The only place that decides the kind of store. Without {@code --url} it is PostgreSQL. */
+  /**
+   * Whether the store is PostgreSQL, as it is without {@code --url}. This is the only place that
+   * decides the kind of store.
+   */
   boolean isPostgres() {
     return !StoreUrl.isStoreUrl(url());
   }
@@ -111,7 +126,7 @@ public final class Context implements AutoCloseable {
     return options.valueOf("url", options.url).orElse(DatabaseUrl.FROM_ENVIRONMENT);
   }
 
-  /** The address and login of the database, of any kind. */
+  /** Returns the address and credentials of the database, for any kind of store. */
   public StoreUrl storeUrl() {
     if (isPostgres()) {
       DatabaseUrl url = database().url();
@@ -123,7 +138,7 @@ public final class Context implements AutoCloseable {
     return StoreUrl.resolve(url(), null, terminal().environment());
   }
 
-  /** Its outboxes and its inbox. */
+  /** Returns the administration interface for the database's outboxes and inbox. */
   public StoreAdmin store() {
     if (store == null) {
       store =
@@ -147,7 +162,7 @@ public final class Context implements AutoCloseable {
     return options.valueOf("connect", options.connect).isPresent();
   }
 
-  /** Kafka Connect; a usage error without {@code --connect}. */
+  /** Returns the Kafka Connect client. Throws a usage error without {@code --connect}. */
   public ConnectClient connect() {
     if (connect == null) {
       connect =
@@ -193,7 +208,7 @@ public final class Context implements AutoCloseable {
     return bootstrapServer().isPresent() || commandConfig().isPresent();
   }
 
-  /** Kafka; a usage error if no broker is named. */
+  /** Returns the access to Kafka. Throws a usage error if no broker is named. */
   public Kafka kafka() {
     if (!hasKafka()) {
       throw missing("Kafka", "--bootstrap-server host:9092");

@@ -47,7 +47,7 @@ public final class Failures {
         "The command failed: " + failure, "set OUTBOXCTL_DEBUG=1 for a stack trace");
   }
 
-  /** Omits the server's DETAIL and CONTEXT, which can quote a row. */
+  /** Explains an SQL error. It omits the server's DETAIL and CONTEXT, which can quote a row. */
   private static CommandException explain(SQLException failure, Context context) {
     ServerErrorMessage server =
         failure instanceof PSQLException psql ? psql.getServerErrorMessage() : null;

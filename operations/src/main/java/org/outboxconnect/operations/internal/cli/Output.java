@@ -10,16 +10,17 @@ import java.util.Locale;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
- * The results of a command. As a table they are printed at once. As JSON they are the fields of one
- * object, which is printed at the end; messages then also go to standard error.
+ * Prints the results of a command. In table format, they are printed at once. In JSON format, they
+ * are the fields of one object, which is printed at the end; messages then also go to standard
+ * error.
  */
 public final class Output {
 
   /** The values of {@code --output}. */
   public enum Format {
-    /** For people. */
+    /** Aligned text for people to read. */
     TABLE,
-    /** For scripts. */
+    /** A JSON object for scripts to parse. */
     JSON
   }
 
@@ -98,18 +99,21 @@ public final class Output {
     }
   }
 
-  /** Prints a document, such as SQL or a configuration, as it is, and in place of the JSON. */
+  /** Prints a document, such as SQL or a configuration, unchanged. It replaces the JSON object. */
   public void verbatim(String text) {
     verbatim = true;
     terminal.out().print(text.endsWith("\n") ? text : text + "\n");
   }
 
-  /** Starts a progress bar on standard error; a negative total is unknown. */
+  /** Starts a progress bar on standard error. A negative total means that the total is unknown. */
   public Progress progress(String task, long total) {
     return new Progress(terminal, task, total);
   }
 
-  /** Ends the JSON object. A command that runs until it is stopped calls this after each round. */
+  /**
+   * Prints the JSON object, if the output is JSON, and starts a new one. A command that runs until
+   * it is stopped calls this after each round.
+   */
   public void flush() {
     if (isJson() && !verbatim) {
       terminal.out().println(pretty(document));

@@ -33,7 +33,7 @@ public final class Plan {
     this.context = context;
   }
 
-  /** The servers that it changes. */
+  /** Returns the context with the servers that the plan changes. */
   public Context context() {
     return context;
   }
@@ -57,7 +57,7 @@ public final class Plan {
     printed.forEach(sql -> script.append(sql.strip()).append('\n'));
   }
 
-  /** The changes of the database, for psql. */
+  /** Returns the plan's database changes as a script for psql. */
   public String script() {
     return script.toString();
   }
@@ -72,7 +72,7 @@ public final class Plan {
     notes.add(text);
   }
 
-  /** Adds a risk that is shown just before the question. */
+  /** Adds a warning that is shown just before the user is asked to confirm. */
   public void warn(String text) {
     warnings.add(text);
   }

@@ -10,7 +10,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Spec;
 
-/** A command. Any exception that it throws becomes one line and an exit code. */
+/**
+ * The base class of the commands. It turns any exception that a command throws into one error line
+ * and an exit code.
+ */
 public abstract class Subcommand implements Callable<Integer> {
 
   @Spec private @Nullable CommandSpec spec;
@@ -21,12 +24,18 @@ public abstract class Subcommand implements Callable<Integer> {
   /** Does the work of the command. */
   protected abstract ExitCode run(Context context) throws Exception;
 
-  /** The same for a command that does more on PostgreSQL, where there are slots and roles. */
+  /**
+   * Does the work of the command on PostgreSQL; by default, it calls {@link #run}. A command
+   * overrides this if it does more there, where there are slots and roles.
+   */
   protected ExitCode runOnPostgres(Context context) throws Exception {
     return run(context);
   }
 
-  /** Outside PostgreSQL, refuses the command's own options except these. */
+  /**
+   * Rejects the command's own options except the given ones, {@code --yes} and {@code --dry-run}. A
+   * command calls this when the store is not PostgreSQL.
+   */
   protected final void allowOnStore(String... allowed) {
     for (OptionSpec option : requireNonNull(spec).commandLine().getParseResult().matchedOptions()) {
       String name = option.longestName();
@@ -49,7 +58,8 @@ public abstract class Subcommand implements Callable<Integer> {
       try {
         return (context.isPostgres() ? runOnPostgres(context) : run(context)).code();
       } catch (Exception failure) {
-        return report(failure, context); // while the database can still name its roles
+        // Report before the context closes, while the names of the roles can still be queried.
+        return report(failure, context);
       }
     } catch (SQLException | RuntimeException closing) {
       return report(closing, context);

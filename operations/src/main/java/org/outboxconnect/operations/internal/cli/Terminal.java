@@ -11,7 +11,7 @@ import java.time.Clock;
 import java.util.Map;
 
 /**
- * The surroundings of one run.
+ * The standard streams, environment variables and clock of one run.
  *
  * @param interactive whether a person watches the output
  */
@@ -23,8 +23,8 @@ public record Terminal(
     Map<String, String> environment,
     Clock clock) {
 
-  /** The surroundings of this process. */
-  @SuppressWarnings("SystemConsoleNull") // JDK 22 to 24 always have one; they get progress bars
+  /** Returns the streams, environment variables and clock of this process. */
+  @SuppressWarnings("SystemConsoleNull") // JDK 22 to 24 always have a console and get progress bars
   public static Terminal system() {
     return new Terminal(
         new BufferedReader(new InputStreamReader(System.in, UTF_8)),

@@ -10,7 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.outboxconnect.contract.internal.Utf8;
 
-/** Reads text files as editors save them. */
+/** Reads text files in the encodings and with the line endings that editors commonly use. */
 public final class TextFile {
 
   /** The size limit of an input file. */
@@ -19,8 +19,8 @@ public final class TextFile {
   private TextFile() {}
 
   /**
-   * Reads UTF-8, UTF-16 with a byte order mark, or else Latin-1. All lines end with a line feed. A
-   * hyphen stands for standard input.
+   * Reads a file as UTF-8, as UTF-16 with a byte order mark, or else as Latin-1. Line endings are
+   * converted to line feeds. A hyphen as the path stands for standard input.
    *
    * @throws CommandException if the file is unreadable or too large
    */
@@ -28,7 +28,7 @@ public final class TextFile {
     return text(bytes(file));
   }
 
-  /** The text that {@link #read} makes of a file's bytes. */
+  /** Decodes a file's bytes as {@link #read} does. */
   public static String text(byte[] bytes) {
     return decode(bytes).replaceFirst("^\uFEFF", "").replaceAll("\r\n?", "\n");
   }

@@ -26,7 +26,7 @@ public final class Times {
   /**
    * A time from the command line.
    *
-   * @param reading how the text was read, for the plan
+   * @param reading a sentence that tells the user how the argument was interpreted, for the plan
    */
   public record Time(Instant instant, String reading) {}
 
@@ -40,7 +40,8 @@ public final class Times {
         Instant midnight = LocalDate.parse(value).atStartOfDay(ZoneOffset.UTC).toInstant();
         return read(option, value, midnight, ", midnight UTC");
       }
-      // Also the form that psql prints: a space instead of the T, and an offset of whole hours.
+      // Also accept the form that psql prints: a space instead of the T, and an offset of whole
+      // hours.
       String iso = value.toUpperCase(Locale.ROOT).replaceFirst(" ", "T").replace(" ", "");
       iso = iso.replaceFirst("([+-]\\d\\d)(\\d\\d)$", "$1:$2");
       return read(option, value, OffsetDateTime.parse(iso).toInstant(), "");
