@@ -7,13 +7,19 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 
-/** Logins of other services on the same server that can read or write this database's events. */
+/**
+ * Finds login roles of other services on the same server that can read or write this database's
+ * events.
+ */
 record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
 
   private static final String MAY_CONNECT =
       "login.rolcanlogin AND NOT login.rolsuper AND has_database_privilege(login.oid, current_database(), 'CONNECT')";
 
-  /** A role that has privileges in another database, and is or includes one of ours. */
+  /**
+   * Finds the roles that have privileges in another database and are or include one of this
+   * installation's roles. It returns those databases and the login roles that can use both.
+   */
   private static final String SHARED =
       """
       SELECT string_agg(DISTINCT quote_ident(datname), ', '), string_agg(DISTINCT quote_ident(login.rolname), ', ')
@@ -30,8 +36,9 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
           .formatted(MAY_CONNECT);
 
   /**
-   * Logical decoding ignores table privileges. Standbys and this database's own readers are meant
-   * to.
+   * Finds the other replication logins that may connect to this database. They can read events,
+   * because logical decoding ignores table privileges. Standbys and this database's own readers are
+   * left out, because they are meant to replicate.
    */
   private static final String OTHER_REPLICATORS =
       """

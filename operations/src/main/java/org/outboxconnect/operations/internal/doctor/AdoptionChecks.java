@@ -4,7 +4,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Adopted tables, by the rules that {@code outbox_adopt} applies to a new one. */
+/** Checks the adopted tables by the rules that {@code outbox_adopt} applies to a new one. */
 record AdoptionChecks(PostgresDatabase database, Report report) {
 
   private static final String FINDINGS =

@@ -22,10 +22,15 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 
-/** The checks of every store, and those of PostgreSQL's slots, grants and adoptions. */
+/**
+ * Runs the checks that apply to every store, and those of PostgreSQL's slots, grants and adoptions.
+ */
 final class DatabaseChecks {
 
-  /** PostgreSQL 16 and older have no column failover. */
+  /**
+   * Finds the slots that are not prepared for a failover although the server has a standby. It
+   * reads the column {@code failover} through JSON, because PostgreSQL 16 and older do not have it.
+   */
   private static final String WITHOUT_FAILOVER =
       """
       SELECT slot_name FROM pg_replication_slots AS slot WHERE slot_name = ANY (?::text[])
@@ -131,7 +136,9 @@ final class DatabaseChecks {
     }
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(StandbySlots.BLOCKS_COMMITS) && !report.isProduction) {
-        findings.remove(found); // plain doctor keeps its released exit code
+        // Without --production, report it only as advice, so that the exit code stays as in earlier
+        // releases.
+        findings.remove(found);
         report.advise(found.rule(), found.message());
       }
     }
@@ -182,7 +189,10 @@ final class DatabaseChecks {
         : usual + (mayBeNew ? ", or `outboxctl install` if it never had a slot" : "");
   }
 
-  /** A broken slot has its own finding. */
+  /**
+   * Reports the slots that cannot be spilled, or that no spill has checked in the last hour. It
+   * skips an outbox with an error, because a broken slot has its own finding.
+   */
   private void spills(List<Outbox> outboxes) throws SQLException {
     String[] slots =
         outboxes.stream()
@@ -228,7 +238,10 @@ final class DatabaseChecks {
     }
   }
 
-  /** Only advice, even with --production, so that a setup that passed before still passes. */
+  /**
+   * Recommends a safety copy of every event if the server can invalidate the slot. This is only
+   * advice, even with {@code --production}, so that a setup that passed before still passes.
+   */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {
       CopyAdvice advice =
@@ -244,7 +257,11 @@ final class DatabaseChecks {
     }
   }
 
-  /** Outboxes that share a slot are watched once, and so is a standby that is at fault. */
+  /**
+   * Reports standbys that may lack a usable copy of the outbox's slot. A slot that several outboxes
+   * share is checked only once, and nothing is checked once an unsynchronized standby has been
+   * reported.
+   */
   private void copies(Outbox state) throws SQLException {
     if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {
       return;

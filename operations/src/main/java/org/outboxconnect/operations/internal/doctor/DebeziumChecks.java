@@ -13,7 +13,10 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 
-/** Compares Debezium's own class with the database, which OutboxCdcSource does by itself. */
+/**
+ * Compares the settings of Debezium's {@code PostgresConnector} with the database. {@code
+ * OutboxCdcSource} does that by itself.
+ */
 final class DebeziumChecks {
 
   private static final String LOST = "Events are lost while the task is RUNNING";
@@ -33,6 +36,9 @@ final class DebeziumChecks {
   }
 
   /**
+   * Checks the connector's filters, its agreement with the registry, its stored offset and its
+   * role.
+   *
    * @param reported the keys that already have an error
    */
   void run(Set<String> reported) throws SQLException {
@@ -107,7 +113,11 @@ final class DebeziumChecks {
     }
   }
 
-  /** Managed services grant replication through a role of their own. */
+  /**
+   * Reports a login role that lacks REPLICATION. Membership in a role whose name contains
+   * "replication" or "superuser" also counts, because managed services grant replication through a
+   * role of their own.
+   */
   private void role() throws SQLException {
     String role =
         context

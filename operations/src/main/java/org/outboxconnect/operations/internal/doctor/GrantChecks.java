@@ -11,7 +11,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 import org.postgresql.util.PSQLWarning;
 
-/** Privileges that are missing, and those that unrelated roles have. */
+/** Checks for privileges that are missing, and for those that unrelated roles have. */
 final class GrantChecks {
 
   private static final String MISSING =
@@ -48,7 +48,8 @@ final class GrantChecks {
 
   void run(List<Outbox> outboxes) throws Exception {
     if (hasRoles && roles.haveLostOwnership(database)) {
-      // The other checks would take the installation's own roles for strangers.
+      // Report only the lost ownership. The other checks would mistake the installation's own roles
+      // for unrelated ones.
       report.warn(
           "grants-unrelated",
           database.url().database(),
@@ -66,7 +67,8 @@ final class GrantChecks {
               roles.name("poller"),
               roles.name("writer"),
               state.table());
-      if (!hasRoles && state.isPolled()) { // as an application with the embedded relay installs it
+      if (!hasRoles && state.isPolled()) {
+        // An application with the embedded relay installs the outbox like this, without roles.
         report.unchecked(
             "Grants on " + state.table(),
             "it has no outbox roles, so only its owner can write and relay it.");
@@ -108,7 +110,8 @@ final class GrantChecks {
           if (!hasRoles && revoke.matches(ONLY_STATUS)) {
             continue; // without outbox_monitor, the monitor's login needs this grant
           }
-          // PUBLIC gets every function after pg_restore --no-acl, which is too many to list.
+          // Recommend install instead of a REVOKE from PUBLIC. After pg_restore --no-acl, PUBLIC
+          // may execute every function, and those are too many to list.
           String fix =
               revoke.endsWith(" FROM PUBLIC CASCADE;")
                   ? "run `outboxctl install`"

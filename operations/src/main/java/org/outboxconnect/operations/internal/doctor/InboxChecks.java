@@ -16,7 +16,7 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * The dead letters of the inbox, its definition, and its retention compared with that of the
+ * Checks the inbox's dead letters and its definition, and compares its retention with that of the
  * topics.
  */
 final class InboxChecks {
@@ -49,13 +49,17 @@ final class InboxChecks {
     }
   }
 
-  /** The other stores check their tables in {@code StoreAdmin.check}. */
+  /**
+   * Checks the definition of the inbox's tables on PostgreSQL. The other stores check their tables
+   * in {@code StoreAdmin.check}.
+   */
   static void definition(PostgresDatabase database, Report report) throws SQLException {
     Optional<String> schema = database.locate("inbox_progress");
     if (schema.isEmpty()) {
       return;
     }
-    // The client cannot name other schemas, so their consumers rely on the search path too.
+    // Use the search path if the client library does not accept the schema's name. The consumers of
+    // such an inbox rely on the search path too.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));
     Backend.of(database.connection())
         .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
@@ -89,7 +93,7 @@ final class InboxChecks {
       case OFFSETS_EXPIRE -> {} // always accompanies OFFSETS_SET_BACK here
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
           report.unchecked("Inbox pruning", reason.problem());
-      // The library's hint names builder methods.
+      // Replace the library's hint, which names builder methods.
       case OFFSETS_SET_BACK ->
           report.warn(
               "inbox-retention",

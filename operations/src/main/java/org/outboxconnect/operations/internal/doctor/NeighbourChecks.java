@@ -15,17 +15,26 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Tables;
 import org.outboxconnect.schema.internal.WidePublications;
 
-/** What our tables do to the backups, the other slots and the connectors of their database. */
+/**
+ * Checks how our tables affect the backups, the other slots and the other connectors of their
+ * database.
+ */
 final class NeighbourChecks {
 
   private static final String OTHER_SLOTS =
       "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND NOT temporary AND slot_name <> ALL (?::text[]) ORDER BY 1";
 
-  /** A publication of all tables, or of a schema, includes ours without anybody asking for it. */
+  /**
+   * Lists the tables of a publication. A publication of all tables, or of a schema, includes ours
+   * automatically.
+   */
   private static final String PUBLISHED_TABLES =
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";
 
-  /** A subscriber that fails is connected only for moments, every five seconds. */
+  /**
+   * Tells whether a pgoutput slot has no reader at the moment. That can indicate a failing
+   * subscriber, which is connected only for moments, every five seconds.
+   */
   private static final String IS_UNREAD =
       "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";
 

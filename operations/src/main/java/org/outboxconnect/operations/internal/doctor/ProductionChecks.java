@@ -18,10 +18,13 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** What docs/operations/production.md asks for beyond a working setup. */
+/** Checks what docs/operations/production.md requires beyond a working setup. */
 record ProductionChecks(Context context, Report report) {
 
-  /** An archiver replays nothing. Without pg_monitor, only its name can show that. */
+  /**
+   * Tells whether a standby is connected. A WAL archiver does not count, because it replays
+   * nothing. Without pg_monitor, an archiver can be recognized only by its application name.
+   */
   static final String HAS_STANDBY =
       """
       SELECT EXISTS (
@@ -121,13 +124,14 @@ record ProductionChecks(Context context, Report report) {
             "The brokers have no authorizer",
             "Every client can read, write and delete events",
             "set authorizer.class.name, and " + step(2));
-      } else if (!(e.getCause() instanceof AuthorizationException)) { // which proves an authorizer
+      } else if (!(e.getCause() instanceof AuthorizationException)) {
+        // Rethrow anything but a denied request, which proves that the brokers have an authorizer.
         throw e;
       }
     }
   }
 
-  /** Why a topic does not tolerate the failure of a broker. */
+  /** Returns the reason why a topic does not tolerate the failure of a broker; empty if it does. */
   static Optional<Hinted> replicas(
       List<TopicPartitionInfo> partitions, long required, String requireTwo) {
     int replicas = partitions.stream().mapToInt(each -> each.replicas().size()).min().orElse(0);
@@ -149,7 +153,10 @@ record ProductionChecks(Context context, Report report) {
     return Optional.empty();
   }
 
-  /** Connect's API does not list workers, but their default client IDs identify their group. */
+  /**
+   * Warns if the Connect cluster has only one worker. Connect's API does not list workers, so this
+   * counts the members of their Kafka group, which it finds by their default client IDs.
+   */
   void workers(Connector connector) throws ExecutionException, InterruptedException {
     String client = "connect-" + connector.status().at("/connector/worker_id").asText();
     Admin admin = context.kafka().admin();

@@ -5,7 +5,10 @@ import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 
-/** Findings whose fix changes the records. The consumers of an adopted table depend on those. */
+/**
+ * Reports the findings whose fix changes the format of the records. For an adopted table they are
+ * only advice, because its consumers depend on that format.
+ */
 record RecordFormat(Context context, Report report, Relay relay) {
 
   private static final String ADOPTED =
@@ -19,7 +22,8 @@ record RecordFormat(Context context, Report report, Relay relay) {
     return switch (finding.rule()) {
       case "payload-expansion", "payload-quoted", "key-converter", "headers-quoted" -> true;
       case "converter-of-worker" -> true;
-      // These two converters are reported only for Struct{…} text, which is always a mistake.
+      // Leave out StringConverter and OutboxConverter. They are reported only for Struct{…} text,
+      // which is always a mistake.
       case "value-converter" ->
           !relay
               .connector()

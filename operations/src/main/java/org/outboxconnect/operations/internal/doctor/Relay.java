@@ -8,7 +8,7 @@ import org.outboxconnect.operations.internal.server.Outbox;
 /**
  * A connector that relays outboxes.
  *
- * @param outboxes those that it reads; empty if the database is unknown
+ * @param outboxes the outboxes that it reads; empty if the database is unknown
  */
 record Relay(Connector connector, List<Outbox> outboxes) {
 

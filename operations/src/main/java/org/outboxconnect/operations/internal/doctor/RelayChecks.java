@@ -71,7 +71,8 @@ final class RelayChecks {
   private List<Connector> connectorsOf(Outbox state, List<Connector> candidates)
       throws SQLException {
 
-    // Every outbox has a slot name, which may belong to the connector of another outbox.
+    // Count a CDC connector only if the outbox is published or needs a slot. Every outbox has a
+    // slot name, which may belong to the connector of another outbox.
     List<Connector> found =
         Connector.relaying(state, context.database().url(), candidates).stream()
             .filter(
@@ -112,7 +113,8 @@ final class RelayChecks {
     Set<String> reported = new HashSet<>();
     RecordFormat format = new RecordFormat(context, report, relay);
     for (Finding finding : ConnectorCheck.check(Relay.json(connector))) {
-      // With the outboxes known, validation replaces the checker's guess about a filter.
+      // Drop the offline check's warning about a filter if the outboxes are known. That warning is
+      // a guess, and validation against the outboxes replaces it.
       boolean isGuess =
           finding.rule().equals("outbox-filtered")
               && finding.severity() == Severity.WARNING
@@ -187,7 +189,8 @@ final class RelayChecks {
         context.connect().validate(connector.config()).entrySet()) {
       String key = errors.getKey();
       for (String message : errors.getValue()) {
-        // Some versions of Debezium object to the slot that the connector itself is reading.
+        // Ignore the error about an active slot: some versions of Debezium report it for the slot
+        // that the connector itself is reading.
         if (!reported.contains(key) && !message.contains("already exists and is active")) {
           Hinted error = Hinted.parse(message).orHint("correct " + key);
           report.error(

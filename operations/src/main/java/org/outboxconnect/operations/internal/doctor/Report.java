@@ -49,7 +49,10 @@ final class Report {
   private static final Map<String, List<String>> ALIASES =
       Map.of(Rules.PARKED, List.of(EVENTS_PARKED), EVENTS_PARKED, List.of(Rules.PARKED));
 
-  /** Whether a setup that works must also be the recommended one. */
+  /**
+   * Whether {@code --production} is given, so that the setup must not only work but also be the
+   * recommended one.
+   */
   final boolean isProduction;
 
   private final Context context;
@@ -107,7 +110,9 @@ final class Report {
     add(isError, finding.rule(), subject, finding.message(), impact, finding.hint());
   }
 
-  /** Advice is not a finding: it goes to standard error, and does not change the exit code. */
+  /**
+   * Adds advice. Unlike a finding, advice goes to standard error and does not change the exit code.
+   */
   void advise(String rule, String text) {
     ruleOfAdvice.put(text, rule);
   }
@@ -133,7 +138,10 @@ final class Report {
     return given && attempt(name, check);
   }
 
-  /** Runs a check that needs more privileges than monitoring does. */
+  /**
+   * Runs a check that needs more privileges than monitoring does. If they are missing, the check is
+   * listed as not checked.
+   */
   void ifPermitted(String what, Check check) throws Exception {
     try {
       check.run();
@@ -193,7 +201,10 @@ final class Report {
     return failure != ExitCode.OK || shown.isEmpty() ? failure : ExitCode.FINDINGS;
   }
 
-  /** The checks that failed come last, so that the report cannot be taken for a clean one. */
+  /**
+   * Prints the summary, followed by the checks that failed. They come last, so that the report
+   * cannot be mistaken for a clean one.
+   */
   private void conclude(int count) {
     if (count > 0) {
       output.message("Findings: " + count + ".");

@@ -11,7 +11,10 @@ import java.util.TreeSet;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
-/** Doctor's own rules, in {@code rules.txt}, and the names of the connector check's. */
+/**
+ * Lists the rules of {@code doctor}, which are in {@code rules.txt}, and knows the names of the
+ * connector check's rules.
+ */
 final class RuleList {
 
   /** One line of the list. */
@@ -25,7 +28,10 @@ final class RuleList {
     return ExitCode.OK;
   }
 
-  /** Not an error, because released versions accept any name, and scripts must keep working. */
+  /**
+   * Warns about each name in {@code --ignore} that is not a rule. This is not an error, because
+   * released versions accept any name, and scripts must keep working.
+   */
   static void warnOfUnknown(Set<String> ignored, Output output) throws IOException {
     Set<String> unknown = new TreeSet<>(ignored);
     rules().forEach(known -> unknown.remove(known.rule()));

@@ -32,12 +32,15 @@ final class StoreChecks {
     return findings;
   }
 
-  /** Only advice, because delivery works on an earlier version, as it must during an upgrade. */
+  /**
+   * Recommends an upgrade for each outdated schema. This is only advice, because delivery works on
+   * an earlier version, as it must during an upgrade.
+   */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {
       return;
     }
-    if (store instanceof PostgresAdmin postgres) { // its outboxes share one version
+    if (store instanceof PostgresAdmin postgres) { // all its outboxes share one schema version
       if (postgres.isOutdated()) {
         adviseUpgrade(report, "the outbox", "");
       }

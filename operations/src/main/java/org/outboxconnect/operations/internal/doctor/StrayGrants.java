@@ -6,14 +6,16 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 
 /**
- * Members of a shared role, such as {@code outbox_writer}, that seem to be meant for an outbox
- * which that role does not reach. Such a grant opens another database's outbox instead.
+ * Finds members of a shared role, such as {@code outbox_writer}, that seem to be meant for an
+ * outbox to which that role gives no access. Such a grant gives access to another database's outbox
+ * instead.
  */
 record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 
   /**
-   * A membership belongs to the server, so only the member's objects, privileges and sessions show
-   * which database it uses. CONNECT does not count, because it is often granted to every login.
+   * Finds the memberships that seem to be meant for another outbox. A membership applies to the
+   * whole server, so only the member's objects, privileges and sessions show which database it
+   * uses. CONNECT does not count, because it is often granted to every login.
    */
   private static final String STRAY =
       """

@@ -24,7 +24,7 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.smt.OutboxGuard;
 
-/** The settings of the event topics, compared with those of the relays. */
+/** Checks the settings of the event topics, and compares them with those of the relays. */
 final class TopicChecks {
 
   private static final String AGGREGATE_TYPES =
@@ -36,7 +36,7 @@ final class TopicChecks {
   private static final long DEFAULT_LIMIT =
       Long.parseLong(String.valueOf(new OutboxGuard<>().config().defaultValues().get(LIMIT)));
 
-  /** What a batch needs beyond the bytes that the relay counts. */
+  /** The bytes that a batch needs in addition to those that the relay counts. */
   private static final long OVERHEAD = 4_096;
 
   /** A topic with its effective settings. */
@@ -124,7 +124,9 @@ final class TopicChecks {
   }
 
   /**
-   * The topics that the relay has written to, and those of the aggregate types that it will meet.
+   * Returns the topics that the relay has written to, and those of the aggregate types that are in
+   * its settings or its outboxes. Reports each topic that it has written to and that no longer
+   * exists.
    */
   private Set<String> topicsOf(Relay relay, Set<String> existing) throws Exception {
     Connector connector = relay.connector();
@@ -139,7 +141,7 @@ final class TopicChecks {
     topics.removeIf(TopicChecks::isTestTopic);
     topics.remove(connector.model().heartbeatTopic());
     topics.removeIf(
-        topic -> topic.startsWith("__debezium-heartbeat.")); // of an earlier topic.prefix
+        topic -> topic.startsWith("__debezium-heartbeat.")); // left by an earlier topic.prefix
     topics.stream()
         .filter(topic -> !existing.contains(topic))
         .forEach(
@@ -177,7 +179,10 @@ final class TopicChecks {
     return topics;
   }
 
-  /** Install sends its test event to a small topic of its own, which may be deleted at any time. */
+  /**
+   * Whether a name belongs to the test event of {@code install}. That event goes to a small topic
+   * of its own, which may be deleted at any time.
+   */
   private static boolean isTestTopic(String name) {
     return name.contains(TopicNaming.TEST_TYPE);
   }
@@ -227,7 +232,11 @@ final class TopicChecks {
         .formatted(context.kafka().toolOptions(), topic.description().name(), setting);
   }
 
-  /** The application has chosen the settings of a listed topic, and its producer met them. */
+  /**
+   * Checks the size limit of a topic that is listed in {@code explicit.topics}. This check is more
+   * lenient, because the application has chosen the topic's settings, and its own producer complied
+   * with them.
+   */
   private void checkListed(Relay relay, Topic topic, long largest) {
     if (topic.number("max.message.bytes") < largest + OVERHEAD) {
       boolean compresses = !relay.connector().model().setting(COMPRESSION, "none").equals("none");
@@ -245,7 +254,10 @@ final class TopicChecks {
     }
   }
 
-  /** For the topic of an aggregate type. */
+  /**
+   * Checks the size limit and the cleanup policy of a topic whose name is derived from an aggregate
+   * type.
+   */
   private void checkDerived(Topic topic, long largest, String limitKey) {
     if (topic.number("max.message.bytes") < largest + OVERHEAD) {
       report.error(
