@@ -34,7 +34,10 @@ final class Adoption {
           "max_pause",
           "timeout");
 
-  /** Makes the hints of a refusal name options instead of SQL arguments. */
+  /**
+   * Identifies the caller as outboxctl, so that the hints of a refusal name command-line options
+   * instead of SQL arguments.
+   */
   private static final String IDENTIFY = "SET outbox.caller = 'outboxctl'";
 
   @Option(
@@ -82,7 +85,10 @@ final class Adoption {
     return arguments.containsKey("slot_name");
   }
 
-  /** The previous relay's slot and publication, which an outbox without a slot takes over. */
+  /**
+   * Returns the outbox with the names of the previous relay's slot and publication, which an outbox
+   * without a slot takes over.
+   */
   Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));
     if (!database.holds(
@@ -149,7 +155,10 @@ final class Adoption {
     return call + suffix + ");";
   }
 
-  /** PostgreSQL would prefer another role's overload for an argument without a type. */
+  /**
+   * Returns the SQL type to which an argument is cast. For an argument without a type, PostgreSQL
+   * could prefer another role's overload.
+   */
   private static String typeOf(String parameter) {
     return switch (parameter) {
       case "columns" -> "jsonb";

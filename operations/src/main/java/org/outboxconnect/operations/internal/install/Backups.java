@@ -15,15 +15,19 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.Tables;
 
 /**
- * Keeps the backups of a database working. A dump reads payloads, so {@code install} grants that
- * only to an owner of the database whose own events they are. For other roles it prints the grant.
+ * Keeps the backups of a database working. A dump reads payloads, so {@code install} grants read
+ * access only to the database's owner, and only if all events are that role's own. For other roles
+ * it prints the grant.
  */
 final class Backups {
 
   private static final String OWNER =
       "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()";
 
-  /** The installer's own privileges cover the new tables. */
+  /**
+   * Tells whether a role has the privileges of the installing role. Such a role needs no grant,
+   * because those privileges cover the new tables.
+   */
   private static final String IS_INSTALLER =
       "SELECT pg_has_role(?::regrole, current_user, 'USAGE')";
 
@@ -33,7 +37,10 @@ final class Backups {
   private final List<DumpRole> dumpers = new ArrayList<>();
   private final Set<String> warnings = new HashSet<>();
 
-  /** Reads who can dump the database now, and reports those whom an earlier run has shut out. */
+  /**
+   * Reads which roles can dump the database now, and warns about those whose dumps an earlier run
+   * has broken.
+   */
   Backups(Plan plan) throws SQLException {
     this.plan = plan;
     this.database = plan.context().database();
@@ -50,19 +57,22 @@ final class Backups {
   }
 
   /**
-   * Call it after the steps that create the outbox and its roles.
+   * Plans to grant or revoke the database owner's read access to the outbox, and warns about roles
+   * whose dumps will fail. Call it after the steps that create the outbox and its roles.
    *
    * @param writers the roles that this command lets write or insert events
    */
   void planOutbox(Migrations outbox, Roles roles, Set<String> writers) throws SQLException {
     boolean isNew = outbox.installed() == 0;
-    // The roles can have members before the installation exists, and the shared ones may join them.
+    // Also look for writers among the shared roles if they will be granted the new roles. The roles
+    // can have members before the installation exists.
     List<Roles> groups =
         isNew && Roles.isFirst(database) ? List.of(roles, Roles.SHARED) : List.of(roles);
     boolean hasOtherWriters =
         !Set.of(owner).containsAll(writers) || OwnersGrant.hasOtherWriters(database, groups);
     if (isNew) {
-      // The roles and their members outlive a schema that was dropped.
+      // The owner may already be a writer, because the roles and their members outlive a schema
+      // that was dropped.
       boolean writes =
           writers.contains(owner) || database.holds(Login.HAS_ROLE, owner, roles.name("writer"));
       plan(outbox, writes && !hasOtherWriters, OwnersGrant.grantOutbox());
@@ -77,7 +87,8 @@ final class Backups {
   }
 
   /**
-   * Call it after the steps that create the inbox.
+   * Plans the database owner's read access to a new inbox, and warns about roles whose dumps will
+   * fail. Call it after the steps that create the inbox.
    *
    * @param services all roles that this command names as consumers or writers
    */
@@ -101,7 +112,10 @@ final class Backups {
     }
   }
 
-  /** One grant covers the outbox and the inbox of a schema. */
+  /**
+   * Warns that a role's dumps will fail. It warns once per role and schema, because one grant
+   * covers both the outbox and the inbox of a schema.
+   */
   private void warn(DumpRole role, Migrations part) {
     String warning = role.warningOfNew(part.schema());
     if (warnings.add(warning)) {

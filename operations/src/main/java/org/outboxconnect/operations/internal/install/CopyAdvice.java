@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
 /**
- * Why an outbox should store a safety copy of every event, and what that costs.
+ * Explains why an outbox should store a safety copy of every event, and what that costs.
  *
  * @param limits the settings by which the server can invalidate a slot, with their values
  * @param otherSlots the logical slots that would also retain the WAL of the copies
@@ -26,8 +26,8 @@ public record CopyAdvice(String limits, List<String> otherSlots) {
       """;
 
   /**
-   * Returns null if the server has no such limit, or if the table is partitioned and so has no
-   * copies.
+   * Returns the advice for an outbox table. Returns null if the server has no setting that can
+   * invalidate a slot, or if the table is partitioned and therefore has no safety copies.
    */
   public static @Nullable CopyAdvice of(
       PostgresDatabase database, String table, List<String> ownSlots) throws SQLException {
@@ -42,7 +42,10 @@ public record CopyAdvice(String limits, List<String> otherSlots) {
             OTHER_SLOTS, row -> row.getString(1), (Object) ownSlots.toArray(String[]::new)));
   }
 
-  /** The risk, the cost and the command, for an outbox that does not copy every event. */
+  /**
+   * Returns a message with the risk, the cost and the command, for an outbox that does not copy
+   * every event.
+   */
   public String recommendation(String table) {
     return "PostgreSQL can invalidate the slot of %s, because %s. Recovery then restores only the transient events that have a safety copy. Copying every event doubles an event's WAL%s. [Hint: if the server has room for that WAL, run install for this outbox with --copy-after 0s (docs/operations/slot-recovery.md#safety-copies)]"
         .formatted(

@@ -46,7 +46,10 @@ final class CopySetup {
     this.prepare = prepare;
   }
 
-  /** Sets when writers store safety copies, unless that is set already. */
+  /**
+   * Plans the step for {@code --copy-after}, which sets when writers store safety copies. It adds
+   * no step if the outbox already has that value.
+   */
   void planOption(String option) throws SQLException {
     if (target.relay() != Relay.CDC) {
       throw CommandException.usage(
@@ -75,12 +78,13 @@ final class CopySetup {
   }
 
   /**
-   * Lets a new outbox copy every event if its slot can be lost, unless other slots would retain
-   * that WAL.
+   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If
+   * other slots would retain the WAL of the copies, it only recommends them.
    */
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
-    // Unless it is adopted, an existing slot of the same name also serves another outbox.
+    // Count a slot as this outbox's own only if it is adopted. Otherwise an existing slot of the
+    // same name also serves another outbox.
     CopyAdvice advice =
         CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
     if (advice == null || mayHaveCopySetting(table)) {
@@ -92,11 +96,15 @@ final class CopySetup {
               .formatted(table, advice.limits()),
           setCopyAfter("0s"));
     } else {
-      context.output().warning(advice.recommendation(table)); // also with --print-sql
+      // Warn directly instead of through the plan, so that --print-sql shows the warning too.
+      context.output().warning(advice.recommendation(table));
     }
   }
 
-  /** The role that only prints the script may be unable to read the setting. */
+  /**
+   * Whether the outbox has, or might have, a setting other than the default. A role that only
+   * prints the script may be unable to read the setting.
+   */
   private boolean mayHaveCopySetting(String table) throws SQLException {
     return migrations.installed() >= COPIES_VERSION
         && outboxes.contains(target.current())

@@ -31,7 +31,7 @@ final class Deployment {
 
   private static final String CLASS = "connector.class";
 
-  /** The connectors as they will be. */
+  /** The connectors with the settings that they will have once the plan is applied. */
   final List<Rendered> connectors = new ArrayList<>();
 
   private final Context context;
@@ -43,7 +43,7 @@ final class Deployment {
   private final List<Connector> existing = new ArrayList<>();
   private final Map<String, String> defaults = new LinkedHashMap<>();
 
-  /** The database keys that existing connectors get. */
+  /** The database settings that are changed in existing connectors. */
   private final Map<String, String> changes = new LinkedHashMap<>();
 
   private boolean rereadsSecret;
@@ -75,7 +75,10 @@ final class Deployment {
     check();
   }
 
-  /** An unconfirmed connector counts only if something does read this outbox. It is not changed. */
+  /**
+   * Selects the connectors that count as this outbox's existing relay. An unconfirmed connector
+   * counts only if something actually reads this outbox, and it is never changed.
+   */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
     boolean isRead =
@@ -165,7 +168,10 @@ final class Deployment {
         .allMatch(ConnectorModel::carriesBytes);
   }
 
-  /** Plans the login role. A further shard logs in as the others do. */
+  /**
+   * Plans the login role. The connector of an additional shard uses the same login as the existing
+   * connectors.
+   */
   void planLogin(Login login) throws SQLException {
     changes.putAll(options.databaseSettings());
     if (existing.isEmpty() || (createsConnector() && readers.confirmed().isEmpty())) {
@@ -257,7 +263,8 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // OutboxCdcSource ignores these, or rejects a list that leaves out a later outbox.
+      // Remove the table filters, the guardrails and the heartbeat query. OutboxCdcSource ignores
+      // them, or rejects a list that leaves out a later outbox.
       result
           .config()
           .keySet()
@@ -269,7 +276,8 @@ final class Deployment {
       if (connector.model().setting("value.converter", "").endsWith("StringConverter")
           && !options.sets("value.converter")
           && worker.hasPlugin(Connector.CONVERTER)) {
-        result.config().put("value.converter", Connector.CONVERTER); // the same for JSON
+        // For JSON payloads, this converter writes the same records.
+        result.config().put("value.converter", Connector.CONVERTER);
       }
       plan.step(
           "Move connector %s to OutboxCdcSource%s, with its offsets and other settings"
@@ -278,7 +286,10 @@ final class Deployment {
     }
   }
 
-  /** Says that an existing connector keeps its topics, because a change would reorder events. */
+  /**
+   * Warns that {@code --topic-pattern} does not apply to an existing connector. It keeps its
+   * topics, because a change would reorder events.
+   */
   private void warnOfUnusedTopicPattern(Plan plan, Rendered connector) {
     Map<String, String> wanted = options.topicSettings(target.relay());
     if (connector.config().entrySet().containsAll(wanted.entrySet())) {

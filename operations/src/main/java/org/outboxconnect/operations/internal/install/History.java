@@ -34,7 +34,7 @@ record History(String table, boolean isFlyway) {
       SELECT max(installed_rank) + 1, '%2$d', %3$s, 'SQL', %4$s, %5$d, current_user, 0, true FROM %1$s;
       """;
 
-  /** Liquibase fills in a missing checksum. */
+  /** Inserts a Liquibase entry without a checksum, which Liquibase fills in itself. */
   private static final String LIQUIBASE_ENTRY =
       """
       INSERT INTO %1$s (id, author, filename, dateexecuted, orderexecuted, exectype, description)
@@ -42,7 +42,10 @@ record History(String table, boolean isFlyway) {
       FROM %1$s WHERE id = '%2$s-1' AND author = 'outbox-connect';
       """;
 
-  /** With several installations in the database, only a table in the same schema counts. */
+  /**
+   * Finds the history tables that record an installation's migrations. With several installations
+   * in the database, only a table in the same schema counts.
+   */
   static List<History> of(PostgresDatabase database, Migrations migrations) throws SQLException {
     boolean isOnly =
         Migrations.homes(database, migrations.part()).equals(List.of(migrations.schema()));
@@ -82,7 +85,10 @@ record History(String table, boolean isFlyway) {
     return entries;
   }
 
-  /** Makes the tool forget our migrations, unless they are mixed with the user's. */
+  /**
+   * Deletes the entries of our migrations from the history table, unless they are mixed with the
+   * user's.
+   */
   void forget(PostgresDatabase database, Migrations migrations) throws SQLException {
     if (isDocumented(database, migrations)) {
       database.executeScript("DELETE FROM " + table + " WHERE " + anyVersion(migrations));
@@ -95,7 +101,10 @@ record History(String table, boolean isFlyway) {
         .collect(Collectors.joining(" OR "));
   }
 
-  /** Whether it has the versions or IDs of the install guide, so that the next ones are known. */
+  /**
+   * Whether the history uses the versions or IDs of the install guide, so that those of the next
+   * migrations are known.
+   */
   private boolean isDocumented(PostgresDatabase database, Migrations migrations)
       throws SQLException {
     return database.holds(
@@ -111,7 +120,11 @@ record History(String table, boolean isFlyway) {
         "SELECT EXISTS (SELECT FROM " + table + " WHERE " + condition(migrations, version) + ")");
   }
 
-  /** A migration of the user can have the same file name, but not the same checksum. */
+  /**
+   * Returns the SQL condition that selects the entry of one migration. For Flyway it compares the
+   * checksum, because a migration of the user can have the same file name, but not the same
+   * checksum.
+   */
   private String condition(Migrations migrations, int version) {
     SchemaScripts.Script script = migrations.part().scripts().get(version - 1);
     return isFlyway

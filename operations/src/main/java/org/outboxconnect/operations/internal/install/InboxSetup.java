@@ -55,7 +55,10 @@ final class InboxSetup {
     }
   }
 
-  /** A needless grant would stay on the user's schema after the inbox is removed. */
+  /**
+   * Returns the statement that grants USAGE on the schema, or an empty string if the role already
+   * has it. A needless grant would stay on the user's schema after the inbox is removed.
+   */
   private static String usage(Plan plan, String schema, String role) throws SQLException {
     return plan.context()
             .database()

@@ -149,14 +149,20 @@ public final class InstallCommand extends Subcommand {
     return applied && setup != null ? report(context, setup.target) : ExitCode.OK;
   }
 
-  /** Each can be planned only after the previous one is done. */
+  /**
+   * The repairs of an existing installation that precede the main plan, in order. Each can be
+   * planned only after the previous one is done.
+   */
   private enum Correction {
     OWNERS,
     RESTORE,
     DETACH
   }
 
-  /** Returns false if a correction is only shown, so that the rest cannot be planned yet. */
+  /**
+   * Plans and applies each {@link Correction} that is needed. Returns false if a correction is only
+   * shown, so that the rest cannot be planned yet.
+   */
   private boolean correctRegistry(Context context, Migrations migrations, @Nullable String path)
       throws Exception {
     for (Correction correction : Correction.values()) {
@@ -221,7 +227,10 @@ public final class InstallCommand extends Subcommand {
     ServerCheck.requireSupported(database);
   }
 
-  /** Returns false if it stops after the upgrade that {@code recover} needs. */
+  /**
+   * Plans the outbox, its roles and its relay. Returns false if the outbox needs {@code recover};
+   * the plan then ends after the upgrade that this command needs.
+   */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
     Context context = plan.context();
@@ -292,7 +301,7 @@ public final class InstallCommand extends Subcommand {
       options.explicitTopics.topics().ifPresent(setup::planTopics);
     }
     if (adoption.isRequested()) {
-      // Before the slot, so that a refused adoption leaves nothing that retains WAL.
+      // Adopt before creating the slot, so that a refused adoption leaves nothing that retains WAL.
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
@@ -337,7 +346,10 @@ public final class InstallCommand extends Subcommand {
     }
   }
 
-  /** Whether the connector of {@code config render} with the same options does. */
+  /**
+   * Whether the connector that {@code config render} writes for the same options carries binary
+   * payloads and tombstones.
+   */
   private boolean wouldCarryBytes(Target target) {
     return render(target, Map.of()).stream().allMatch(each -> each.model().carriesBytes());
   }

@@ -11,14 +11,16 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
 /**
- * The slot and the publication that remain after the schema of an outbox was dropped. Nothing in
- * the database proves whose they were, so {@code install} takes them only if its options name both.
+ * Recognizes the slot and the publication that remain after the schema of an outbox was dropped.
+ * Nothing in the database proves whose they were, so {@code install} takes them over only if its
+ * options name both.
  */
 public final class LeftoverSlot {
 
   /**
-   * The publication is as admin/2_publication.sql creates it, and has lost all its tables. A slot
-   * does not record its publication, so only their common name connects the two.
+   * Finds the leftover slots: those whose publication is defined as admin/2_publication.sql creates
+   * it, but has lost all its tables. A slot does not record its publication, so only their common
+   * name connects the two.
    */
   private static final String SLOTS =
       """
@@ -32,7 +34,10 @@ public final class LeftoverSlot {
 
   private LeftoverSlot() {}
 
-  /** Whether every slot of an outbox is such a one, with the outbox's publication. */
+  /**
+   * Whether every slot of an outbox is a leftover slot that no installation has registered, and the
+   * outbox's publication has the same name as its slot.
+   */
   static boolean fits(PostgresDatabase database, Outbox outbox) throws SQLException {
     if (!outbox.slot().equals(outbox.publication())
         || !slots(database).containsAll(outbox.slots())) {
@@ -46,7 +51,10 @@ public final class LeftoverSlot {
     return true;
   }
 
-  /** The hint for a database with exactly one such slot. */
+  /**
+   * Returns a hint on how to take over the leftover slots, if the database has those of exactly one
+   * outbox.
+   */
   public static Optional<String> remedy(PostgresDatabase database) throws SQLException {
     List<Outbox> found = slots(database).stream().map(LeftoverSlot::outboxOf).distinct().toList();
     return found.size() == 1 && fits(database, found.get(0))
@@ -74,7 +82,11 @@ public final class LeftoverSlot {
         : outbox.with(slot, slot, 1);
   }
 
-  /** Another installation may only have lost its publication's tables, which recover repairs. */
+  /**
+   * Whether an installation in this database has registered the slot, or has a registry that cannot
+   * be read. Such an installation may only have lost its publication's tables, which {@code
+   * recover} repairs.
+   */
   private static boolean isRegistered(PostgresDatabase database, String slot) throws SQLException {
     for (String home : Migrations.homes(database, SchemaScripts.OUTBOX)) {
       boolean mayRead =

@@ -21,9 +21,9 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.postgresql.util.PasswordUtil;
 
 /**
- * The connector's login role and its password. Roles belong to the whole server, so {@code install}
- * changes only a role that it has created for this database. It generates a new password for that
- * only if it had generated the current one, and nothing uses the role.
+ * Plans the connector's login role and its password. Roles belong to the whole server, so {@code
+ * install} changes only a role that it has created for this database. It generates a new password
+ * for such a role only if it had generated the current one, and nothing uses the role.
  */
 final class Login {
 
@@ -46,6 +46,8 @@ final class Login {
   private String role = "";
 
   /**
+   * Prepares to add the steps for a login role to a plan.
+   *
    * @param isApplied false if the plan is only printed, for a DBA with other privileges
    */
   Login(Plan plan, ConnectorOptions options, Relay relay, Roles roles, boolean isApplied) {
@@ -70,7 +72,10 @@ final class Login {
     return given == null || given.isEmpty() ? null : given;
   }
 
-  /** The only login role that {@code install} has created for this relay. */
+  /**
+   * Returns the login role that {@code install} has created for this relay. Throws a usage error
+   * unless there is exactly one.
+   */
   String existingRole() throws SQLException {
     List<String> found = existingRoles();
     if (found.size() != 1) {
@@ -79,7 +84,7 @@ final class Login {
     return found.get(0);
   }
 
-  /** Whether an earlier installation has created one for this relay. */
+  /** Whether an earlier run of {@code install} has created a login role for this relay. */
   boolean exists() throws SQLException {
     return !existingRoles().isEmpty();
   }
@@ -99,7 +104,10 @@ final class Login {
         "name it with --db-user, or unset " + VARIABLE);
   }
 
-  /** The default name may be that of another database's connector, which must not get access. */
+  /**
+   * Chooses the name of the login role. It avoids the default name if that belongs to another
+   * database's connector, which must not get access.
+   */
   private String chooseRole(@Nullable String current) throws SQLException {
     String name = options.databaseSettings().getOrDefault("database.user", current);
     if (name == null) {
@@ -224,8 +232,8 @@ final class Login {
   }
 
   /**
-   * Taking over a role that has just appeared could replace the password of another run's
-   * connector.
+   * Runs the statement that creates or alters the role, and refuses if another session has just
+   * created it. Taking over that role could replace the password of another run's connector.
    */
   private void defineRole(String sql) throws SQLException {
     try {
@@ -240,7 +248,10 @@ final class Login {
     }
   }
 
-  /** A verifier keeps the password out of the server's log. Neon accepts only the password. */
+  /**
+   * Returns the PASSWORD clause. It contains a SCRAM verifier, which keeps the password out of the
+   * server's log, except on Neon, which accepts only the password itself.
+   */
   private String passwordClause(@Nullable String password) {
     if (password == null) {
       return "";
@@ -291,8 +302,9 @@ final class Login {
   }
 
   /**
-   * Before PostgreSQL 16, only a superuser may. Managed services allow it in different ways, so
-   * only an attempt can tell.
+   * Refuses if the current role may not grant REPLICATION. Before PostgreSQL 16, only a superuser
+   * may. Managed services allow it in different ways, so this tries it in a transaction that is
+   * rolled back.
    */
   private void requireMayGiveReplication(boolean exists) throws SQLException {
     if (database.holds("SELECT rolsuper FROM pg_roles WHERE rolname = current_user")) {

@@ -36,7 +36,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
 
-  /** Its own table and that of its parked events, which the inventory does not list. */
+  /**
+   * The number of tables that each outbox has and that the inventory does not list: the outbox
+   * table and the table of its parked events.
+   */
   private static final int TABLES_OF_AN_OUTBOX = 2;
 
   private static final int REGISTRY_VERSION = 5;
@@ -47,7 +50,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       WHERE outbox_table = %s::regclass;
       """;
 
-  /** An outbox of the user's choosing can have such a name too. */
+  /**
+   * Finds the objects with the given signatures that belong to an outbox owner role. It leaves out
+   * outbox tables, because a user can give an outbox such a name too.
+   */
   private static final String SEIZED =
       """
       SELECT format('%%s %%I.%%s', kind, nspname, signature) FROM pg_namespace AS home, LATERAL (
@@ -67,7 +73,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return new Migrations(part, schema, version);
   }
 
-  /** An installation off the search path may be another service's, so it is not chosen. */
+  /**
+   * Chooses the schema when {@code --schema} is not given. An installation outside the search path
+   * and outside our own schema is never chosen, because it may belong to another service.
+   */
   private static String choose(PostgresDatabase database, SchemaScripts part) throws SQLException {
     List<String> homes = homes(database, part);
     List<String> path =
@@ -82,7 +91,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
               .formatted(name(part), homes),
           "name that schema, or one for a new installation, with --schema");
     }
-    // Applications often have an enum with the name of the view outbox_status.
+    // Use our own schema if a name is taken. Applications often have an enum with the same name as
+    // the view outbox_status.
     boolean taken =
         database.holds("SELECT to_regclass(?) IS NOT NULL", name(part))
             || (part == SchemaScripts.OUTBOX
@@ -91,7 +101,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return home.orElse(taken || path.isEmpty() ? SEPARATE_SCHEMA : path.get(0));
   }
 
-  /** The schemas that have any version. */
+  /** Returns the schemas in which any version of the outbox or inbox is installed. */
   static List<String> homes(PostgresDatabase database, SchemaScripts part) throws SQLException {
     return List.copyOf(SchemaMigrator.versions(database.connection(), part).keySet());
   }
@@ -105,12 +115,15 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return part.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Either outbox or inbox. */
+  /** Returns "outbox" or "inbox". */
   String name() {
     return name(part);
   }
 
-  /** Whether it has {@code outbox_status}, and the functions that relays register with. */
+  /**
+   * Whether the installed version has {@code outbox_status}, and the functions that relays register
+   * with.
+   */
   boolean hasStatus() {
     return installed >= 7;
   }
@@ -120,7 +133,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return installed > SchemaPart.of(part).markers().size();
   }
 
-  /** Whether it has everything that {@code uninstall} uses. */
+  /** Whether the installed version has everything that {@code uninstall} uses. */
   boolean canBeRemoved() {
     return installed >= (part == SchemaScripts.INBOX ? 3 : 23);
   }
@@ -167,7 +180,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     WidePublications.warning(database.connection(), SchemaPart.of(part), schema, installed)
         .ifPresent(plan.context().output()::warning);
     plan.useSchema(schema);
-    // An upgrade can stop after any migration, so what belongs to one commits with it.
+    // Collect the statements that must commit together with a migration, by version, because an
+    // upgrade can stop after any migration.
     Map<Integer, String> followUps = new HashMap<>();
     for (History history : History.of(database, this)) {
       planHistory(plan, history, followUps);
@@ -180,7 +194,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     }
   }
 
-  /** Its warning is not the plan's, which --print-sql does not show. */
+  /**
+   * Warns that a new installation would be the database's second, or else notes what it adds to the
+   * user's schema. The warning is printed directly, because {@code --print-sql} does not show the
+   * plan's warnings.
+   */
   private void describePlace(Plan plan) throws SQLException {
     List<String> others = homes(plan.context().database(), part);
     if (!others.isEmpty()) {
@@ -239,7 +257,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     }
   }
 
-  /** Nothing has recorded the previous owner, so only the user can give such an object back. */
+  /**
+   * Warns about objects that belong to the outbox's owner role but are not part of the outbox. An
+   * earlier release may have taken them over. Nothing has recorded the previous owner, so only the
+   * user can give such an object back.
+   */
   private void warnOfSeized(Plan plan, Namesakes namesakes) throws SQLException {
     String[] foreign =
         namesakes.foreign().stream().map(SchemaObject::signature).toArray(String[]::new);
@@ -267,7 +289,11 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     }
   }
 
-  /** The registry does not know that a slot has existed, so a later run would create a new one. */
+  /**
+   * Records a possible gap for each outbox that needs recovery, together with the migration that
+   * creates the registry. The new registry does not know that a slot has existed, so a later run
+   * would otherwise create a new one.
+   */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();
     for (Outbox outbox : Registry.all(database, installed)) {
@@ -293,7 +319,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
         () -> migrate(plan.context(), followUp));
   }
 
-  /** Each migration commits by itself, so those before a failed one remain. */
+  /**
+   * Applies the missing migrations, and reports how far it got if one fails. Each migration commits
+   * separately, so those before the failed one remain.
+   */
   private void migrate(Context context, IntFunction<String> followUp) throws SQLException {
     PostgresDatabase database = context.database();
     try {

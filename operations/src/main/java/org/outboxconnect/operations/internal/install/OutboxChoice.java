@@ -29,7 +29,9 @@ final class OutboxChoice {
 
   private OutboxChoice() {}
 
-  /** The outbox that the options mean. Call it while the search path is still the user's. */
+  /**
+   * Returns the outbox that the options select. Call it while the search path is still the user's.
+   */
   static Outbox selected(Plan plan, Migrations migrations, ConnectorOptions options)
       throws SQLException {
     PostgresDatabase database = plan.context().database();

@@ -51,7 +51,7 @@ final class OutboxSetup {
     this.target = Target.choose(database, options, current, adoption);
   }
 
-  /** Creates the outbox, and the roles with their privileges on every outbox. */
+  /** Plans to create the outbox, and the roles with their privileges on every outbox. */
   Roles planTables(Adoption adoption, boolean sharesRoles) throws SQLException {
     Outbox names = target.planned();
     Set<String> tables = new LinkedHashSet<>(List.of(home));
@@ -93,14 +93,15 @@ final class OutboxSetup {
         "SET outbox.role_suffix = '%s';".formatted(roles.suffix().replaceFirst("_", "")));
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
-      // In the transaction that creates the roles, because a second run would not know of it.
+      // Grant the new roles to the shared ones in the transaction that creates them. After an
+      // interruption, a second run would not know that these grants are missing.
       int block = Sql.files(home, ROLES).size();
       statements.set(block, statements.get(block) + roles.aliases(database));
       warnOfSharedRoles(roles);
     }
     if (isSchemaTheInstallers()) {
-      // A dump sets the owners of tables before it grants CREATE on their schema. Only a superuser
-      // could restore it, unless the schema has the same owner.
+      // Give the schema to the owner role. A dump sets the owners of tables before it grants CREATE
+      // on their schema, so only a superuser could restore it unless the schema has the same owner.
       statements.add(
           "ALTER SCHEMA %s OWNER TO %s;"
               .formatted(Sql.identifier(migrations.schema()), roles.name("owner")));
@@ -112,7 +113,7 @@ final class OutboxSetup {
     return roles;
   }
 
-  /** Whether this run creates the schema, or an earlier one of the same role did. */
+  /** Whether this run creates the schema, or an earlier run by the same role created it. */
   private boolean isSchemaTheInstallers() throws SQLException {
     return !database.holds(
         "SELECT NOT (obj_description(oid, 'pg_namespace') IS NOT DISTINCT FROM ? AND pg_get_userbyid(nspowner) = current_user AND has_database_privilege(current_database(), 'CREATE')) FROM pg_namespace WHERE nspname = ?",
@@ -120,7 +121,10 @@ final class OutboxSetup {
         migrations.schema());
   }
 
-  /** Not a warning of the plan, which --print-sql does not show. */
+  /**
+   * Warns if the shared roles are already taken, and so give no access to this installation. The
+   * warning is printed directly, because {@code --print-sql} does not show the plan's warnings.
+   */
   private void warnOfSharedRoles(Roles roles) throws SQLException {
     if (!Roles.isFirst(database)) {
       plan.context()
@@ -165,7 +169,10 @@ final class OutboxSetup {
     }
   }
 
-  /** Writers, and the adoption of a bytea column, need not wait until the connector registers. */
+  /**
+   * Plans to let the outbox accept binary payloads and tombstones. Writers, and the adoption of a
+   * bytea column, then need not wait until the connector registers.
+   */
   void planBinary() {
     String table = target.planned().table();
     prepare(
@@ -174,7 +181,10 @@ final class OutboxSetup {
         List.of("SELECT outbox_allow_binary(%s::regclass);".formatted(Sql.literal(table))));
   }
 
-  /** A relay that has registered keeps its own list. */
+  /**
+   * Plans to let the outbox accept these explicit topics. A relay that has registered keeps its own
+   * list.
+   */
   void planTopics(ExplicitTopics topics) {
     String table = target.planned().table();
     prepare(
@@ -193,7 +203,10 @@ final class OutboxSetup {
     preparation.addAll(statements);
   }
 
-  /** Adds the adoption. Unless only a script is wanted, a rehearsal can refuse it before step 1. */
+  /**
+   * Adds the adoption to the plan. Unless only a script is wanted, it first rehearses the adoption
+   * if it can, so that a refusal comes before the first step.
+   */
   void planAdoption(Adoption adoption, boolean isScript) throws SQLException {
     if (!isScript && migrations.canBeRehearsed()) {
       List<String> statements = migrations.missing(database);
@@ -221,7 +234,10 @@ final class OutboxSetup {
         && !Outbox.isUsablePublication(target.planned().publication());
   }
 
-  /** Why {@code install} stops if {@link #needsRecovery}, and what repairs the outbox. */
+  /**
+   * Returns the error with which {@code install} stops if {@link #needsRecovery} is true. It gives
+   * the reason and what repairs the outbox.
+   */
   CommandException refusal(boolean isUpgraded) throws SQLException {
     if (hasUnusablePublication()) {
       return Outbox.unusablePublication(
@@ -238,7 +254,10 @@ final class OutboxSetup {
         "run `outboxctl recover`, which restores the safety copies and reports any possible gap, and then install again");
   }
 
-  /** A schema before V5 has no record of its slot, and a second run must not take it for new. */
+  /**
+   * Plans to record a possible gap if the schema is older than V5. Such a schema has no record of
+   * its slot, and a second run must not mistake the outbox for a new one.
+   */
   void planGapNote() {
     if (migrations.installed() < 5) {
       plan.sql(
@@ -252,7 +271,10 @@ final class OutboxSetup {
     }
   }
 
-  /** Creates the target's publications and slots, and adds heartbeats to those of the others. */
+  /**
+   * Plans to create the target's publications and slots, and to add the heartbeat table to the
+   * publications of existing outboxes that lack it.
+   */
   void planSlots(Adoption adoption) throws SQLException {
     Outbox names = target.planned();
     for (Outbox outbox : outboxes) {

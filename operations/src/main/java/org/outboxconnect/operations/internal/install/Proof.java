@@ -35,13 +35,16 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Control;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Shows that the relay delivers, with a test event if that is safe. */
+/** Verifies that the relay delivers, with a test event if that is safe. */
 final class Proof {
 
   private static final String TYPE = TopicNaming.TEST_TYPE;
   private static final Duration FAILURE_GRACE = Duration.ofSeconds(4);
 
-  /** An acknowledged heartbeat shows delivery without waiting for the worker's offset flush. */
+  /**
+   * Counts the slots that have passed an LSN, or that have an acknowledged heartbeat from after a
+   * given time. The heartbeat shows delivery without waiting for the worker's offset flush.
+   */
   private static final String SLOTS_PASSED =
       """
       SELECT count(*) FROM pg_replication_slots AS slot
@@ -151,7 +154,7 @@ final class Proof {
       database.executeScript("DELETE FROM %s WHERE id = '%s'".formatted(table, id));
     }
     if (wasSkipped(id)) {
-      // The warning says it, so it need not raise an alert too.
+      // Clear the publish error. The warning below reports it, so it need not raise an alert too.
       database.execute(
           "UPDATE outbox_registry SET publish_error = NULL, publish_error_at = NULL WHERE strpos(publish_error, ?) > 0",
           id);
@@ -176,7 +179,10 @@ final class Proof {
         "SELECT true FROM outbox_registry WHERE strpos(publish_error, ?) > 0", id);
   }
 
-  /** Returns true if the topic exists now, and no ACL can keep a worker from writing to it. */
+  /**
+   * Creates the test event's topic if it is missing and the brokers have no ACLs. Returns true if
+   * the topic exists now, and no ACL can keep a worker from writing to it.
+   */
   private boolean prepareTopic(String topic) throws Exception {
     if (!context.hasKafka()) {
       return false;
@@ -263,7 +269,8 @@ final class Proof {
   }
 
   private boolean isRunning(Rendered connector) throws Exception {
-    // After a change, the previous task can still fail, for example with the previous password.
+    // Tolerate a failure briefly. After a change, the previous task can still fail, for example
+    // with the previous password.
     Connector status = control.statusAfterRestart(connector.name(), FAILURE_GRACE);
     if (status.state().matches("FAILED|STOPPED|PAUSED")) {
       throw control.notRunning(status);

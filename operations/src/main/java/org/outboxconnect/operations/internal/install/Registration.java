@@ -13,7 +13,10 @@ import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
-/** Corrects a registry that does not describe this database. Every other plan derives from it. */
+/**
+ * Corrects a registry that does not describe this database. This comes first, because every other
+ * plan is derived from the registry.
+ */
 public final class Registration {
 
   private static final String DETACH =
@@ -33,7 +36,9 @@ public final class Registration {
 
   private Registration() {}
 
-  /** Gives the objects of an installation one owner again. Until then, its functions fail. */
+  /**
+   * Plans to give the objects of an installation one owner again. Until then, its functions fail.
+   */
   static void planOwners(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
     if (new PostgresAdmin(database).hasSplitOwners()) {
@@ -43,7 +48,7 @@ public final class Registration {
     }
   }
 
-  /** Refuses after a restore that has left the installation with another owner. */
+  /** Refuses if a restore has left the installation with another owner. */
   public static void requireOwners(PostgresDatabase database) throws SQLException {
     Roles roles = Roles.find(database).orElse(null);
     if (roles != null && roles.haveLostOwnership(database)) {
@@ -82,13 +87,13 @@ public final class Registration {
         List.of(sql.toString()));
   }
 
-  /** What to do about an outbox whose slot belongs to another database. */
+  /** Returns the hint for an outbox whose slot belongs to another database. */
   public static String remedyForCopy(PostgresDatabase database) {
     return "give this copy its own relay and topics with `outboxctl install --connect URL --name outbox_%1$s --topic-pattern '%1$s.${aggregate_type}.events'`; omit the pattern if it replaces the original"
         .formatted(Roles.word(database.url().database()));
   }
 
-  /** The error for such an outbox. */
+  /** Returns the error for an outbox whose slot belongs to another database. */
   public static CommandException copy(PostgresDatabase database, Outbox outbox, String original) {
     return CommandException.refused(
         "Slot [%s] of %s belongs to database [%s], so this database seems to be a copy of that one"
@@ -96,7 +101,10 @@ public final class Registration {
         remedyForCopy(database));
   }
 
-  /** Gives the outboxes of a copied database a new slot name, and forgets the original's slot. */
+  /**
+   * Plans to give the outboxes of a copied database a new slot name, and to delete their records of
+   * the original's slot.
+   */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
     PostgresDatabase database = plan.context().database();
     String original = selected.original(database);
@@ -116,7 +124,7 @@ public final class Registration {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
         sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
         if (database.qualify("outbox_copies")
-            != null) { // the original's slot delivers their events
+            != null) { // delete the copies: the original's slot delivers their events
           sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
         }
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())

@@ -30,7 +30,10 @@ final class Removal {
       UNION SELECT parked::oid FROM outbox_registry, outbox_parked_table(outbox_table) AS parked WHERE parked IS NOT NULL
       UNION SELECT relation::oid FROM %s WHERE relation IS NOT NULL""";
 
-  /** Dropping a partitioned table also drops its partitions. */
+  /**
+   * Lists the given relations together with their partitions, because dropping a partitioned table
+   * also drops those.
+   */
   private static final String WITH_PARTITIONS =
       """
       SELECT DISTINCT format('%%I.%%I', nspname, relname) COLLATE "C"
@@ -83,12 +86,19 @@ final class Removal {
       $block$
       """;
 
-  /** Only if none of them is used in any database. */
+  /**
+   * Lists the roles that meet a condition, but only if all of them can be dropped: none is used in
+   * any database or is an alias, and the current role may administer each.
+   */
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
           .formatted(Roles.IS_USED, Roles.IS_ALIAS, Roles.MAY_GRANT);
 
-  /** After the schema was renamed, its inventory describes whatever has the former name. */
+  /**
+   * Adds the objects that the schema's inventory lists and that this release does not know. Only
+   * objects in the current schema count, because after the schema was renamed, its inventory
+   * describes whatever has the former name.
+   */
   private static final String OF_LATER_RELEASES =
       """
 
@@ -100,7 +110,10 @@ final class Removal {
   private static final String INBOX =
       "SELECT concat('DROP ROUTINE ' || string_agg(routine::text, ', '), '; DROP TABLE ' || string_agg(relation::text, ', ')) FROM %s";
 
-  /** A publication of the schema, and default privileges in it, count too. */
+  /**
+   * Tells whether anything depends on a schema. A publication of the schema, and default privileges
+   * in it, count too.
+   */
   private static final String SCHEMA_HAS_OBJECTS =
       "SELECT true FROM pg_depend JOIN pg_namespace ON pg_namespace.oid = refobjid WHERE refclassid = 'pg_namespace'::regclass AND nspname = ? LIMIT 1";
 
@@ -122,7 +135,7 @@ final class Removal {
     this.migrations = migrations;
   }
 
-  /** The tables and views that it drops, with their schemas. */
+  /** Returns the tables and views that the removal drops, with their schemas. */
   List<String> relations() throws SQLException {
     String dropped =
         migrations.part() == SchemaScripts.INBOX
@@ -131,7 +144,7 @@ final class Removal {
     return database.query(WITH_PARTITIONS.formatted(dropped), row -> row.getString(1));
   }
 
-  /** For the plan: what remains of the installation. */
+  /** Returns a note for the plan that says what remains of the installation. */
   String describeRest() throws SQLException {
     SchemaScripts other =
         migrations.part() == SchemaScripts.INBOX ? SchemaScripts.OUTBOX : SchemaScripts.INBOX;
@@ -174,9 +187,10 @@ final class Removal {
   }
 
   /**
-   * Relays, monitors and writers lock the same objects in other orders. The first attempts give way
-   * before {@code deadlock_timeout}, so that those sessions do not fail. The last ones wait long
-   * enough to cancel an autovacuum.
+   * Runs an action in a transaction, and retries it with a doubled lock timeout after a lock
+   * conflict. Relays, monitors and writers lock the same objects in other orders. The first
+   * attempts give up before {@code deadlock_timeout}, so that those sessions do not fail. The last
+   * ones wait long enough to cancel an autovacuum.
    */
   private void inTransaction(Plan.Action action, boolean commit) throws Exception {
     for (int millis = FIRST_LOCK_TIMEOUT_MS; millis <= LAST_LOCK_TIMEOUT_MS; millis *= 2) {
@@ -193,7 +207,10 @@ final class Removal {
         "find it in pg_stat_activity, let it finish, and run this command again");
   }
 
-  /** Returns false after a lock conflict. Any other failure ends the command, which rolls back. */
+  /**
+   * Runs the action once, and returns false after a lock conflict. Any other failure ends the
+   * command, which rolls back the transaction.
+   */
   private boolean attempt(Plan.Action action) throws Exception {
     try {
       action.run();
@@ -223,7 +240,8 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Only the shared roles are also created without a comment, as aliases.
+    // Drop only the roles that have a comment. Only the shared roles are also created without one,
+    // as aliases.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));
@@ -232,7 +250,10 @@ final class Removal {
     }
   }
 
-  /** The schema can outlive the owner role. It goes to the inbox's owner, or else to this role. */
+  /**
+   * Transfers the schema from the outbox's owner role to the inbox's owner, or else to the current
+   * role. The schema can outlive the owner role.
+   */
   private void takeSchemaFrom(Roles roles) throws SQLException {
     String statement = database.text(TAKE_SCHEMA, migrations.schema(), roles.name("owner"));
     if (statement != null) {
@@ -260,7 +281,10 @@ final class Removal {
             Collectors.joining(", ", "(VALUES ", later + ") AS inventory (relation, routine)"));
   }
 
-  /** We create them without a login, so a login role with such a name is the user's. */
+  /**
+   * Returns the SQL condition that selects these group roles. We create them without LOGIN, so a
+   * login role with such a name is the user's.
+   */
   private static String groupsAmong(Roles roles) {
     return "NOT rolcanlogin AND rolname = ANY (" + arrayOf(roles) + ")";
   }

@@ -20,7 +20,10 @@ final class ServerCheck {
         "upgrade it");
   }
 
-  /** With {@code printSql}, another role runs the steps later, so only the encoding is checked. */
+  /**
+   * Refuses unless the database and the current role meet the requirements of an outbox. With
+   * {@code printSql}, another role runs the steps later, so only the encoding is checked.
+   */
   static void requireOutboxSupport(
       PostgresDatabase database, Target target, Platform platform, boolean printSql)
       throws SQLException {

@@ -18,13 +18,16 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 /** The commands {@code install} and {@code uninstall} for a database other than PostgreSQL. */
 record StoreInstallation(Context context, ChangeOptions change) {
 
-  /** An administrator could create the tables on such a server, but no writer could use them. */
+  /**
+   * The rules whose findings prevent an installation. An administrator could create the tables on
+   * such a server, but no writer could use them.
+   */
   private static final Set<String> OBSTACLES = Set.of("read-only-server", "no-replica-set");
 
   /**
-   * An existing inbox is always upgraded.
+   * Installs or upgrades an outbox, the inbox, or both. An existing inbox is always upgraded.
    *
-   * @param table null for the inbox alone
+   * @param table the outbox's table; null for the inbox alone
    */
   ExitCode install(@Nullable String table, boolean withInbox, boolean printsScript)
       throws Exception {
@@ -35,7 +38,7 @@ record StoreInstallation(Context context, ChangeOptions change) {
       parts.add(store.inbox());
     }
     if (printsScript) {
-      // Both parts begin with the same version table.
+      // Remove duplicate statements, because both parts begin with the same version table.
       context
           .output()
           .verbatim(
@@ -52,7 +55,7 @@ record StoreInstallation(Context context, ChangeOptions change) {
       if (OBSTACLES.contains(finding.rule())) {
         throw CommandException.refused(finding.problem(), finding.fix());
       }
-      if (!finding.rule().equals("tables-missing")) { // which this command corrects
+      if (!finding.rule().equals("tables-missing")) { // this command creates the tables
         plan.warn(finding.message());
       }
     }
@@ -74,7 +77,7 @@ record StoreInstallation(Context context, ChangeOptions change) {
 
   ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception {
     StoreAdmin store = context.store();
-    // The default name also finds what an interrupted installation has left.
+    // Always include the default name, to find what an interrupted installation has left.
     List<? extends Installable> parts =
         inboxOnly
             ? List.of(store.inbox())

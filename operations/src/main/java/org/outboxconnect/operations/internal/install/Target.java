@@ -13,10 +13,11 @@ import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * The outbox that {@code install} sets up, after the checks that it takes over nothing.
+ * The outbox that {@code install} sets up. Choosing it includes the checks that it takes over no
+ * other service's slot or publication.
  *
  * @param current its state; for an outbox that does not exist yet, the state after its creation
- * @param planned the same with the names that it will have
+ * @param planned its state with the names that it will have
  * @param inUse whether it has a relay or a publication already
  */
 record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
@@ -83,7 +84,8 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     } else if (existing != null) {
       return existing;
     }
-    // A released polling relay does not register. With a slot, writers would delete its rows.
+    // Do not assume CDC for a table that is already in use. The polling relay of earlier releases
+    // does not register, and with a slot, writers would delete the rows that it needs.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");
@@ -99,7 +101,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     return requireNonNullElse(options.relay, Relay.CDC);
   }
 
-  /** Every row was written while no relay existed, and none has been published since. */
+  /** Whether every row was written while no relay existed, and none has been published since. */
   private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
       throws SQLException {
     return database.hasOur("outbox_fallback")
@@ -119,7 +121,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
   }
 
-  /** Whether it continues with the slot of an installation that was dropped. */
+  /** Whether the outbox continues with the slot of an installation that was dropped. */
   boolean takesLeftoverSlot(PostgresDatabase database) throws SQLException {
     return relay == Relay.CDC && !inUse && LeftoverSlot.fits(database, planned);
   }
@@ -132,7 +134,10 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
   }
 
-  /** An outbox may join the slot of other outboxes, if its registration or the options name it. */
+  /**
+   * Refuses if a planned slot or publication already exists. An outbox may still join the slot of
+   * other outboxes, if its registration or the options name that slot.
+   */
   private void requireFreeNames(PostgresDatabase database, boolean mayJoin) throws SQLException {
     for (int shard = 0; shard < planned.shards(); shard++) {
       String slot = planned.slots().get(shard);

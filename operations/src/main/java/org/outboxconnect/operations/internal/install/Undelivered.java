@@ -12,7 +12,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 /** Counts the events of an installation that have not reached Kafka. */
 final class Undelivered {
 
-  /** The slot has seen the retained rows between these positions, unless they are flagged. */
+  /**
+   * Builds the condition for the range of positions whose retained rows the slot has seen. Rows in
+   * that range that are flagged as fallback rows are the exception.
+   */
   private static final String SEEN =
       """
       SELECT format('position > %s AND position <= %s', baseline, outbox_last_position(outbox_table))
@@ -47,7 +50,7 @@ final class Undelivered {
     this.withSlots = withSlots;
   }
 
-  /** Counts rows, and the events in slots that nobody is reading. */
+  /** Counts the undelivered rows, and the events in slots that no connector is reading. */
   long count() throws SQLException {
     long events = 0;
     for (Outbox outbox : withSlots) {

@@ -244,7 +244,10 @@ public final class UninstallCommand extends Subcommand {
         });
   }
 
-  /** Resumes the connectors if writers have added events since the relay caught up. */
+  /**
+   * Stops the connectors. If writers have added events since the relay caught up, it resumes them
+   * and refuses to continue.
+   */
   private void stop(
       Control control, Set<String> connectors, List<Outbox> withSlots, Undelivered undelivered)
       throws Exception {
@@ -265,7 +268,10 @@ public final class UninstallCommand extends Subcommand {
     Undelivered.requireNone(events, CATCH_UP);
   }
 
-  /** Retiring a slot copies events that were written at the last moment into the table. */
+  /**
+   * Plans to drop the slots. Unless undelivered events are discarded, it retires each slot, which
+   * copies the events that were written at the last moment into the table.
+   */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {
     Set<List<String>> planned = new HashSet<>();

@@ -33,7 +33,10 @@ record Worker(Context context, Relay relay) {
         .contains(type);
   }
 
-  /** Removes the overrides that the worker forbids, and lets the caller adapt the rest to that. */
+  /**
+   * Has the worker validate a connector, and refuses if it is rejected. Producer overrides that the
+   * worker forbids are removed, and {@code adapt} then adjusts the other settings.
+   */
   Rendered validated(Rendered connector, Consumer<Map<String, String>> adapt) {
     Map<String, List<String>> errors = errors(connector);
     if (errors.keySet().equals(Set.of(INTERCEPTOR))) {
