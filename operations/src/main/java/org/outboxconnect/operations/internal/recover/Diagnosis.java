@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.StandbySlots;
 
-/** What is wrong with the slots, publications, offsets and rows of one outbox. */
+/** Determines what is wrong with the slots, publications, offsets and rows of one outbox. */
 final class Diagnosis {
 
   private static final String SHARDS =
@@ -33,7 +33,10 @@ final class Diagnosis {
       FROM (SELECT '0/0'::pg_lsn + ?::numeric) AS position (stored)
       """;
 
-  /** What OutboxCdcSource compares when it starts, and would then record as a possible gap. */
+  /**
+   * Tells whether the publication differs from the one in the registry. OutboxCdcSource makes the
+   * same comparison when it starts, and would then record a possible gap.
+   */
   private static final String PUBLICATION_CHANGED =
       """
       SELECT publication_entry <> coalesce(outbox_publication_entry(outbox_table, publication_name::name, shards), '')
@@ -67,7 +70,10 @@ final class Diagnosis {
   /** Unpublished rows that no connector will send by itself. */
   final long strandedRows;
 
-  /** The standbys that its slots wait for, as sentences. Only an operator can repair those. */
+  /**
+   * A sentence for each standby that the outbox's slots wait for. Only an operator can repair those
+   * standbys.
+   */
   final List<String> standbys;
 
   private final Context context;
@@ -96,7 +102,10 @@ final class Diagnosis {
             .toList();
   }
 
-  /** Whether Debezium's own class may read the slot. It neither registers nor checks offsets. */
+  /**
+   * Whether Debezium's {@code PostgresConnector} may be reading the slot. That class neither
+   * registers nor checks its offsets.
+   */
   boolean mayBeDebezium() {
     return readers.confirmed().isEmpty()
         ? outbox.relay().equals("unknown")
@@ -109,7 +118,8 @@ final class Diagnosis {
   }
 
   /**
-   * A repair can void the marks, and then every unpublished row that is not held counts as missed.
+   * Counts the unpublished rows that may have to be resent after a repair. A repair can invalidate
+   * the marks, and then every unpublished row that is not held counts as missed.
    */
   long unpublishedRows() throws SQLException {
     return database.number(
@@ -151,8 +161,9 @@ final class Diagnosis {
   }
 
   /**
-   * Such a gap starts after the last acknowledged heartbeat. That does not hold for a publication
-   * that was only changed, because heartbeats can still pass through it.
+   * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
+   * publication was dropped. Such a gap starts after the last acknowledged heartbeat. That does not
+   * hold for a publication that was only changed, because heartbeats can still pass through it.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
@@ -170,7 +181,10 @@ final class Diagnosis {
     }
   }
 
-  /** The slot may have passed events while the connector asked for another publication. */
+  /**
+   * Adds a fault and a possible gap to the diagnosis if no connector can use the publication's
+   * name. The slot may have passed events while the connector asked for another publication.
+   */
   private void checkPublicationName() {
     String name = outbox.publication();
     if (Outbox.isUsablePublication(name)) {
@@ -206,7 +220,8 @@ final class Diagnosis {
     if (offset.isBeyondWal) {
       noteOffset(connector, "its offset %s is beyond the end of the WAL".formatted(offset.lsn));
     } else if (offset.isBehindSlot && faults.isEmpty() && traces.contains("no longer available")) {
-      // Slots ahead of the offset are normal while records are dropped, so only a failure counts.
+      // A slot that is ahead of the offset is normal while records are dropped, so it counts only
+      // if the connector has failed because of it.
       noteOffset(connector, "its slot has moved past its offset " + offset.lsn);
     }
   }

@@ -21,7 +21,10 @@ import org.outboxconnect.operations.internal.server.Sql;
  */
 final class Procedure {
 
-  /** Resetting a publication with other tables could break its other subscribers. */
+  /**
+   * Finds the outbox's publications that publish other operations than exactly inserts. It skips a
+   * publication with other tables, because resetting that could break its other subscribers.
+   */
   private static final String WRONG_OPERATIONS =
       """
       SELECT DISTINCT pubname FROM outbox_shards AS shard JOIN outbox_registry USING (outbox_table)
@@ -33,7 +36,11 @@ final class Procedure {
           WHERE prpubid = publication.oid AND relname <> 'outbox_heartbeat' AND NOT outbox_is_outbox(prrelid::regclass))
       """;
 
-  /** Without an entry, the connector does not report the same change again after the repair. */
+  /**
+   * Records a change of the publication as a possible gap. It also clears {@code
+   * publication_entry}, so that the connector does not report the same change again after the
+   * repair.
+   */
   private static final String RECORD_CHANGE =
       """
       UPDATE outbox_registry SET publication_entry = NULL, possible_gap_at = clock_timestamp(), possible_gap = coalesce(possible_gap,
@@ -127,7 +134,10 @@ final class Procedure {
     }
   }
 
-  /** From V21 on, the gap of a lost slot omits the time with safety copies. */
+  /**
+   * Records a possible gap for a slot. From schema V21 on, the gap of a lost slot omits the period
+   * that safety copies cover.
+   */
   private void recordGap(String slot, String reason) throws SQLException {
     boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
     database.execute(
@@ -151,7 +161,11 @@ final class Procedure {
     }
   }
 
-  /** After a restore, an offset can be wrong without any sign, so a stopped Debezium is reset. */
+  /**
+   * Selects the connectors whose offsets are deleted, and those that are resumed. A stopped or
+   * paused {@code PostgresConnector} is always reset, because after a restore its offset can be
+   * wrong without any sign.
+   */
   private void selectConnectors(Diagnosis diagnosis) {
     for (Connector connector : diagnosis.readers.confirmed()) {
       boolean isHalted = connector.state().matches("STOPPED|PAUSED");
@@ -173,7 +187,10 @@ final class Procedure {
         || diagnosis.readers.confirmed().stream().anyMatch(each -> toReset.contains(each.name()));
   }
 
-  /** All repairs come first: recreating a shared publication would hide that it was missing. */
+  /**
+   * Plans to repair the existing publications and slots, and then to create the missing ones. All
+   * repairs come first, because recreating a shared publication would hide that it was missing.
+   */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();
     for (Diagnosis diagnosis : diagnoses) {
@@ -209,7 +226,8 @@ final class Procedure {
     try {
       Sql.run(context, Sql.files(table, files));
     } finally {
-      toReset.forEach(control::requireStopped); // explains a slot that is in use again
+      // If the slot is in use again because a connector has restarted, report that cause.
+      toReset.forEach(control::requireStopped);
     }
   }
 

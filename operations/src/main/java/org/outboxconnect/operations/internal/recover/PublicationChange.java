@@ -19,13 +19,17 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
  * Replaces a publication whose name no connector can use. Renaming it would lose the events in the
- * slot, which decodes each change with the names of its time, so the slot is retired first.
+ * slot, because each change is decoded with the names that applied when it was written. The slot is
+ * therefore retired first.
  */
 final class PublicationChange {
 
   private static final String KEY = "publication.name";
 
-  /** Installations in several schemas can share a publication. */
+  /**
+   * Finds those of the given publications that do not belong to an outbox. Any heartbeat table
+   * marks a publication as ours, because installations in several schemas can share one.
+   */
   private static final String FOREIGN =
       """
       SELECT pubname FROM pg_publication AS publication WHERE pubname = ANY (?::name[]) AND (puballtables OR NOT EXISTS (
@@ -63,7 +67,10 @@ final class PublicationChange {
     }
   }
 
-  /** Accepts the option when an interrupted run is repeated. */
+  /**
+   * Rejects {@code --publication} when no name needs replacing. A name that an outbox already has
+   * is accepted, so that an interrupted run can be repeated.
+   */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null
         && diagnoses.stream().noneMatch(each -> each.outbox.publication().equals(newName))) {
@@ -122,7 +129,10 @@ final class PublicationChange {
         this::register);
   }
 
-  /** In one transaction, so that no outbox of the slot is left with the previous name. */
+  /**
+   * Registers and creates the new publication. It uses one transaction, so that no outbox of the
+   * slot is left with the previous name.
+   */
   private void register() throws SQLException {
     List<String> statements = new ArrayList<>(List.of("BEGIN"));
     for (Outbox outbox : moved) {
@@ -135,7 +145,10 @@ final class PublicationChange {
     Sql.run(context, statements);
   }
 
-  /** Plans the new setting of stopped connectors, which Connect validates against the new slot. */
+  /**
+   * Plans to set the new publication name in the stopped connectors. Connect validates that setting
+   * against the new slot.
+   */
   void planConnectors(Plan plan, List<Diagnosis> diagnoses) {
     Map<String, Map<String, String>> configs = new LinkedHashMap<>();
     for (Diagnosis diagnosis : diagnoses) {

@@ -55,11 +55,14 @@ public final class RecoverCommand extends Subcommand {
       WHERE outbox_table = ?::regclass HAVING count(until) = count(*)
       """;
 
-  /** From V25 on, the session counts them. */
+  /** Reads how many safety copies this session has restored. The schema counts them from V25 on. */
   private static final String RESTORED_COPIES =
       "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
 
-  /** Otherwise the server keeps restoring after an interruption. One on Windows cannot check. */
+  /**
+   * Makes the server check regularly that this client is still connected. Otherwise it would keep
+   * restoring after an interruption. A server on Windows cannot check, so its error is ignored.
+   */
   private static final String END_WITH_CLIENT =
       "DO $$ BEGIN SET client_connection_check_interval = 200; EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$";
 
@@ -99,7 +102,7 @@ public final class RecoverCommand extends Subcommand {
   private boolean hasNewOutbox;
 
   /**
-   * The state of one outbox afterwards.
+   * The state of one outbox after the recovery.
    *
    * @param possibleGap why transient events may be lost
    * @param deliveredUntil a time before which all events were delivered, if it is known
@@ -133,8 +136,8 @@ public final class RecoverCommand extends Subcommand {
     for (Diagnosis diagnosis : diagnoses) {
       checkPreconditions(context, diagnosis);
       String until = database.text(LAST_DELIVERY, diagnosis.outbox.table());
-      // For a schema before V12, which does not store it. Later heartbeats say nothing about the
-      // gap.
+      // Remember the start of the gap now, because a schema before V12 does not store it. Later
+      // heartbeats say nothing about the gap.
       if (until != null
           && !diagnosis.gaps.isEmpty()
           && Outbox.isUsablePublication(diagnosis.outbox.publication())) {
@@ -152,7 +155,8 @@ public final class RecoverCommand extends Subcommand {
                 .flatMap(each -> Stream.concat(each.findings().stream(), each.standbys.stream()))
                 .toList());
     Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
-    if (!plan.isEmpty()) { // a step that reads the slot waits for them too
+    if (!plan.isEmpty()) {
+      // Warn about the standbys first, because a step that reads the slot waits for them too.
       diagnoses.forEach(each -> each.standbys.forEach(context.output()::warning));
     }
     boolean applied = change.apply(plan);
@@ -210,7 +214,7 @@ public final class RecoverCommand extends Subcommand {
   private void checkPreconditions(Context context, Diagnosis diagnosis) throws SQLException {
     Readers readers = diagnosis.readers;
     if (!diagnosis.faults.isEmpty()) {
-      // Refuses the slot of another database, before a connector is stopped.
+      // Refuse the slot of another database now, before a connector is stopped.
       context
           .database()
           .executeScript(
@@ -302,7 +306,10 @@ public final class RecoverCommand extends Subcommand {
         : ExitCode.FINDINGS;
   }
 
-  /** OutboxCdcSource restarts a failed task by itself once its checks pass. */
+  /**
+   * Fails unless every confirmed connector is running. After a repair it waits for that, because
+   * OutboxCdcSource restarts a failed task by itself once its checks pass.
+   */
   private static void requireRunning(Control control, List<Diagnosis> diagnoses, boolean applied)
       throws Exception {
     for (Diagnosis diagnosis : diagnoses) {

@@ -24,7 +24,7 @@ final class HealthEndpoint implements AutoCloseable {
   private volatile Supplier<RelayHealth> health =
       () -> new RelayHealth("", true, 0, "Waiting for the database");
 
-  /** Serves nothing without an address. */
+  /** Starts the HTTP server on the address. Without an address, it serves nothing. */
   HealthEndpoint(@Nullable String address) {
     server = address == null ? null : bind(address);
     if (server != null) {
@@ -32,7 +32,7 @@ final class HealthEndpoint implements AutoCloseable {
       server.createContext(
           "/health/ready",
           exchange -> respond(exchange, state -> state.isRunning() && state.problem() == null));
-      // A client that sends slowly must not hold up the probes.
+      // Use a thread pool, so that a client that sends slowly does not hold up the probes.
       server.setExecutor(Executors.newCachedThreadPool());
       server.start();
     }

@@ -68,7 +68,10 @@ public final class RelayCommand extends Subcommand {
     }
   }
 
-  /** Other commands turn all logs off. -D options still take precedence. */
+  /**
+   * Turns logging on, which is off for the other commands. Options given with -D still take
+   * precedence.
+   */
   private static void enableLog() {
     Map.of(
             "log.org.outboxconnect",
