@@ -27,14 +27,17 @@ public final class ConnectorOptions {
   /** The key that replaces the address for a database other than PostgreSQL. */
   static final String URL = "database.url";
 
-  /** The URLs of stores without SQL. */
+  /** Matches the URLs of stores without SQL, for which a login is optional. */
   private static final Pattern LOGIN_IS_OPTIONAL =
       Pattern.compile("(?!mysql:|mariadb:)[\\w+]+://.*");
 
-  /** The placeholder in a topic pattern. */
+  /** The placeholder for the aggregate type in a topic pattern. */
   public static final String AGGREGATE_TYPE = "${aggregate_type}";
 
-  /** Keys that other settings, or the database, have to agree with. */
+  /**
+   * The option to use for each key that {@code --set} may not change. Other settings, or the
+   * database, have to agree with these keys.
+   */
   private static final Map<String, String> OPTION_OF_KEY =
       Map.of(
           "name", "--name",
@@ -94,10 +97,10 @@ public final class ConnectorOptions {
       description = "The topic names. Default: $${aggregate_type}.events.")
   private @Nullable String topicPattern;
 
-  /** The allow-list. */
+  /** The option that lists the explicit topics that writers may name. */
   @Mixin public ExplicitTopicsOption explicitTopics = new ExplicitTopicsOption();
 
-  /** The variants to apply. */
+  /** The presets to apply to the connector's base configuration. */
   @Option(
       names = "--preset",
       paramLabel = "PRESET",
@@ -185,7 +188,7 @@ public final class ConnectorOptions {
   }
 
   private void checkTopicPattern() {
-    // A shell turns "shop.${aggregate_type}" into "shop.".
+    // Catch a pattern that a shell has expanded: it turns "shop.${aggregate_type}" into "shop.".
     if (topicPattern != null
         && !topicPattern.replace(AGGREGATE_TYPE, "a").matches("\\w([\\w.-]{0,247}[A-Za-z0-9])?")) {
       throw CommandException.usage(
@@ -204,12 +207,15 @@ public final class ConnectorOptions {
     return name != null ? name : kind == Relay.CDC ? "outbox" : "outbox-polling";
   }
 
-  /** That name in the characters that a slot allows. */
+  /** Returns the connector's name, converted to the characters that a slot name allows. */
   public String identifier(Relay kind) {
     return name(kind).toLowerCase(Locale.ROOT).replaceAll("\\W", "_");
   }
 
-  /** The names that the options give, and otherwise those of an outbox that has no slot yet. */
+  /**
+   * Returns an outbox that has no slot yet, with the slot, publication and shards that the options
+   * give. Where they give none, it keeps its own.
+   */
   public Outbox names(Outbox defaults) {
     boolean named = name != null && relay != Relay.POLLING;
     return defaults.with(
@@ -218,7 +224,7 @@ public final class ConnectorOptions {
         requireNonNullElse(shards, defaults.shards()));
   }
 
-  /** The keys for the address at which a database was reached. */
+  /** Returns the connector settings for the host, port and name at which a database was reached. */
   public static Map<String, String> addressOf(PostgresDatabase database) throws SQLException {
     Map<String, String> address = new LinkedHashMap<>();
     address.put("database.hostname", database.address().host());
@@ -244,7 +250,8 @@ public final class ConnectorOptions {
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // The connectors drop their explicit topics only for an empty value, not for a missing key.
+    // An empty value removes its key, except for existing explicit topics. The connectors drop
+    // those only for an empty value, not for a missing key.
     settings.forEach(
         (key, value) ->
             config.compute(
@@ -256,7 +263,10 @@ public final class ConnectorOptions {
     explicitTopics.applyTo(config);
   }
 
-  /** Replaces the policy that a new connector has from its preset, but not one from --set. */
+  /**
+   * Sets {@code on.violation} to {@code fail} if a new connector should park events but cannot. It
+   * replaces only the policy from the preset, not one from {@code --set}.
+   */
   public void failWhereParkingCannotWork(Map<String, String> config) {
     ConnectorModel connector = new ConnectorModel(config);
     String key = connector.ruleKey("on.violation");
@@ -277,7 +287,7 @@ public final class ConnectorOptions {
   }
 
   /**
-   * One connector per shard.
+   * Renders one connector for each shard, or a single one for polling.
    *
    * @param defaults values that replace the preset's, unless an option sets them
    */

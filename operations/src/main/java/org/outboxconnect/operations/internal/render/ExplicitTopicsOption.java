@@ -25,7 +25,7 @@ public final class ExplicitTopicsOption {
   /** Creates the option. */
   public ExplicitTopicsOption() {}
 
-  /** The list, if it is given. */
+  /** Returns the topics of {@code --explicit-topics}, if the option is given. */
   public Optional<ExplicitTopics> topics() {
     return Optional.ofNullable(given).map(ConnectorModel::split).map(ExplicitTopics::new);
   }
@@ -46,7 +46,8 @@ public final class ExplicitTopicsOption {
       append(config, "transforms", "record");
       config.put("transforms.record.type", OutboxRecord.class.getName());
     }
-    // A missing topic gets the partitions that a producer's first send would give it.
+    // Let Connect create a missing topic with the broker's default number of partitions, as a
+    // producer's first send would.
     if (config.containsKey("topic.creation.default.partitions") && !topics.entries().isEmpty()) {
       append(config, "topic.creation.groups", "explicit");
       config.put("topic.creation.explicit.include", String.join(",", topics.regexes()));
@@ -62,7 +63,8 @@ public final class ExplicitTopicsOption {
           "if its consumers read plain text, add --set %s=%s"
               .formatted(key, OutboxConverter.class.getName()));
     }
-    config.put(key, OutboxConverter.class.getName()); // the same bytes for text
+    // For text, this converter writes the same bytes as StringConverter.
+    config.put(key, OutboxConverter.class.getName());
   }
 
   private static void append(Map<String, String> config, String key, String element) {

@@ -34,7 +34,10 @@ final class Formats {
     return Output.pretty(Json.MAPPER.valueToTree(connector));
   }
 
-  /** Kafka reads properties as Latin-1, so all other characters are escaped. */
+  /**
+   * Formats a connector as a properties file. Kafka reads properties as Latin-1, so every character
+   * outside printable ASCII is escaped.
+   */
   static String properties(Rendered connector) {
     StringBuilder text = new StringBuilder("name=" + escape(connector.name(), "") + "\n");
     connector
@@ -62,7 +65,11 @@ final class Formats {
     return escaped.toString();
   }
 
-  /** Kubernetes allows no underscores or capitals in a name. A JSON string is valid YAML. */
+  /**
+   * Formats a connector as a Strimzi KafkaConnector resource. The name is converted, because
+   * Kubernetes allows no underscores or capitals in it. Values are quoted as JSON strings, which
+   * are valid YAML.
+   */
   static String strimzi(Rendered connector, String cluster) {
     Map<String, String> config = new LinkedHashMap<>(connector.config());
     String name = connector.name().toLowerCase(Locale.ROOT).replace('_', '-');

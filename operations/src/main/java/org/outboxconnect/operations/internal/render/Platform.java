@@ -25,7 +25,7 @@ public enum Platform {
     this.cdcHint = cdcHint;
   }
 
-  /** What makes logical decoding available there. */
+  /** Returns the instruction that makes logical decoding available on this platform. */
   public String cdcHint() {
     return cdcHint;
   }

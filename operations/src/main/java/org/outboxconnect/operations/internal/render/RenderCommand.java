@@ -91,7 +91,7 @@ public final class RenderCommand extends Subcommand {
 
   private ExitCode print(Context context, Relay relay, Map<String, String> defaults) {
     if (format == Format.STRIMZI
-        && !options.needsNoPassword()) { // it mounts secrets only below /mnt
+        && !options.needsNoPassword()) { // Strimzi mounts secrets only below /mnt
       String reference =
           requireNonNull(Presets.of(relay, List.of()).get(ConnectorOptions.PASSWORD));
       defaults.put(ConnectorOptions.PASSWORD, reference.replace(":/etc/", ":/mnt/"));

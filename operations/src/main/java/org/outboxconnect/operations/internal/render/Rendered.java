@@ -18,14 +18,14 @@ public record Rendered(String name, Map<String, String> config) {
 
   private static final Set<String> NAMES = Set.of("database.dbname", "table", "topic.prefix");
 
-  /** What its settings mean. */
+  /** Returns a model that interprets the connector's settings. */
   public ConnectorModel model() {
     return new ConnectorModel(config);
   }
 
   /**
-   * Refuses the names that a worker would reject. The connector's own name must also survive
-   * trimming, fit into a URL, and leave room in the topics that are named after it.
+   * Refuses the names that a worker would reject. The connector's own name must also be unchanged
+   * by trimming, be usable in a URL, and be short enough for the topics that are named after it.
    */
   public void requireUsableNames() {
     if (!name.matches("(?!\\.+$)[^/%\\\\\\p{Cntrl}]{1,200}") || !name.equals(name.trim())) {
@@ -40,7 +40,7 @@ public record Rendered(String name, Map<String, String> config) {
     }
   }
 
-  /** Omits the settings. */
+  /** Returns only the name, because the settings may contain a password. */
   @Override
   public String toString() {
     return name;

@@ -25,7 +25,9 @@ record Pace(int rate) {
         long before = run.sent();
         run = replays.advance(run, batch);
         progress.advance(run.sent() - before);
-        if (rate > 0) { // the first step of a resumed replay also counts earlier events
+        if (rate > 0) {
+          // Count at most one batch, because the first step of a resumed replay also counts earlier
+          // events.
           TimeUnit.NANOSECONDS.sleep(
               TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
                   - (System.nanoTime() - start));

@@ -99,7 +99,10 @@ public final class ReplayCommand extends Subcommand {
     return replay(context, outbox, Routing.of(List.of(), topicPattern), events -> {});
   }
 
-  /** Under CDC, the connector names the topics, and may be unable to carry bytes. */
+  /**
+   * Replays with the topic names of the connector, and refuses binary events that the relay cannot
+   * carry. Under CDC, the connector decides both.
+   */
   @Override
   protected ExitCode runOnPostgres(Context context) throws Exception {
     checkOptions();
@@ -209,7 +212,10 @@ public final class ReplayCommand extends Subcommand {
     }
   }
 
-  /** Returns the number of events. */
+  /**
+   * Prints the number of selected events for each topic, and returns their total. Refuses if no
+   * event matches, or if some of the given IDs do not.
+   */
   private long show(Output output, Routing routing, Replays.Prepared prepared) {
     output.field("discarded", prepared.discarded());
     if (prepared.discarded() > 0) {

@@ -74,7 +74,10 @@ final class Selection {
     return sortedIds().size();
   }
 
-  /** The options as they were typed, so that a relative time identifies the same replay later. */
+  /**
+   * Returns the label that identifies a replay. It has the options as they were typed, so that a
+   * relative time identifies the same replay later.
+   */
   String label() {
     List<String> parts = new ArrayList<>();
     add(parts, "--id", ids.isEmpty() ? null : String.join(",", sortedIds()));
@@ -104,7 +107,10 @@ final class Selection {
     return text.strip().toLowerCase(Locale.ROOT);
   }
 
-  /** Tells how it has read each time. */
+  /**
+   * Converts the options to a selection with absolute times. For each time, {@code readings}
+   * receives a sentence that says how it was interpreted.
+   */
   OutboxAdmin.Selection resolve(Clock clock, Consumer<String> readings) {
     if (all && !label().isEmpty()) {
       throw CommandException.usage("--all contradicts the other selections", "remove one of them");
