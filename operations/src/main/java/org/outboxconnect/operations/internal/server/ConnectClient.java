@@ -25,13 +25,19 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
-/** The REST API of Kafka Connect. It follows no redirects, which could leak the password. */
+/**
+ * A client for the REST API of Kafka Connect. It follows no redirects, which could leak the
+ * password.
+ */
 public final class ConnectClient {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(100); // Connect's own is 90 s
   private static final int REBALANCE_RETRIES = 30;
 
-  /** A worker answers these from memory, so one that takes longer is frozen. */
+  /**
+   * Matches the requests that get the short timeout. A worker answers these from memory, so one
+   * that takes longer is frozen.
+   */
   private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
 
   private static final Duration QUICK_TIMEOUT = Duration.ofSeconds(10);
@@ -62,18 +68,20 @@ public final class ConnectClient {
     }
   }
 
-  /** The URL of a worker, for printing. */
+  /** Returns the URL of a worker without its credentials, so that it can be printed. */
   public static String withoutLogin(String url) {
     return new ConnectClient(url).base;
   }
 
-  /** A request as a command in backticks. */
+  /** Formats a request as a curl command in backticks, for use in a hint. */
   public String curl(String method, String connector, String action) {
     return "`curl -X %s %s`"
         .formatted(method, TerminalText.shellWord(base + ConnectorModel.path(connector) + action));
   }
 
-  /** The LSN that a connector of Debezium's class would resume from; 0 if it has none. */
+  /**
+   * Returns the LSN from which a Debezium {@code PostgresConnector} would resume; 0 if it has none.
+   */
   public long storedLsn(Connector connector) {
     JsonNode offsets =
         call("GET", ConnectorModel.path(connector.name()) + "/offsets", null).path("offsets");
@@ -89,7 +97,7 @@ public final class ConnectClient {
         .orElse(0);
   }
 
-  /** All connectors of the cluster, by name. */
+  /** Returns all connectors of the cluster, sorted by name. */
   public List<Connector> connectors() {
     return call("GET", "/connectors?expand=info&expand=status", null)
         .propertyStream()
@@ -98,7 +106,7 @@ public final class ConnectClient {
         .toList();
   }
 
-  /** What the worker finds wrong with a connector's settings, by key. */
+  /** Has the worker validate a connector's settings, and returns the errors by key. */
   public Map<String, List<String>> validate(Map<String, String> config) {
     String type =
         ConnectorModel.path(config.getOrDefault("connector.class", ""))

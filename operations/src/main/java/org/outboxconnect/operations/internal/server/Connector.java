@@ -31,14 +31,14 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
     return new Connector(name, new ConnectorModel(config), expanded.path("status"));
   }
 
-  /** Its settings. */
+  /** Returns the connector's settings. */
   public Map<String, String> config() {
     return model.settings();
   }
 
   /**
-   * Selects the connectors that relay an outbox. One whose settings name the database wins over
-   * those that hide it behind references or use another name for the host.
+   * Selects the connectors that relay an outbox. A connector whose settings name the database takes
+   * precedence over those that use config provider references or another name for the host.
    *
    * @throws CommandException if several fit equally well
    */
@@ -74,12 +74,18 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
     return reads && mayEqual(model.database(), url.database());
   }
 
-  /** A name also stands for its shards, such as outbox for outbox_2_0. */
+  /**
+   * Whether the connector has this name, or is one of its shards. For example, {@code outbox} also
+   * matches {@code outbox_2_0}.
+   */
   public boolean hasName(String given) {
     return name.matches(Pattern.quote(given) + "([_-]\\d+[_-]\\d+)?");
   }
 
-  /** Whether its slot is this one, or could be. */
+  /**
+   * Whether the connector reads this slot, or might do so because a config provider supplies its
+   * slot name.
+   */
   public boolean mayRead(String slot) {
     return mayEqual(model.slot(), slot);
   }
@@ -89,7 +95,10 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
     return String.join("\n", status.findValuesAsText("trace"));
   }
 
-  /** RUNNING if the connector and all its tasks run; otherwise FAILED, or the first other state. */
+  /**
+   * Returns RUNNING if the connector and all its tasks run. Otherwise it returns FAILED if any of
+   * them has failed, or else the first other state.
+   */
   public String state() {
     List<String> states =
         Stream.concat(Stream.of(status.path("connector")), status.path("tasks").valueStream())
@@ -101,7 +110,7 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
         : states.stream().filter(state -> !state.equals("RUNNING")).findFirst().orElse(running);
   }
 
-  /** Omits the settings. */
+  /** Returns only the name, because the settings may contain secrets. */
   @Override
   public String toString() {
     return name;

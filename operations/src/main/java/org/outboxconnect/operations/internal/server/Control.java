@@ -43,7 +43,8 @@ public record Control(Context context, Duration timeout) {
   }
 
   /**
-   * The same, after waiting for a failure to end: Connect reports it until a new task has started.
+   * Returns the status of a connector, after waiting for a failure to end. Connect reports the
+   * failure until a new task has started.
    */
   public Connector statusAfterRestart(String name, Duration patience) throws Exception {
     Connector status = status(name);
@@ -78,7 +79,8 @@ public record Control(Context context, Duration timeout) {
   /** Deletes the offsets of a stopped connector. */
   public void deleteOffsets(String name) throws Exception {
     String path = ConnectorModel.path(name) + "/offsets";
-    // The worker rejects this until it has read the empty task list from its config topic.
+    // Retry, because the worker rejects the deletion until it has read the empty task list from its
+    // config topic.
     boolean deleted =
         await(
             () -> {

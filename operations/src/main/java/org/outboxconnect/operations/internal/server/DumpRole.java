@@ -22,7 +22,10 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
    */
   public record Relation(String schema, String name) {}
 
-  /** In a database without tables every role could dump, so only its owner counts. */
+  /**
+   * Finds the login roles that can read all of the user's tables, each with our relations that it
+   * cannot read. In a database without tables every role could dump, so only its owner counts.
+   */
   private static final String ALL =
       """
       WITH ours (id) AS (SELECT unnest(?::oid[])),
@@ -48,7 +51,10 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
       ORDER BY 1
       """;
 
-  /** All but the superusers and the members of {@code pg_read_all_data}, which need no grant. */
+  /**
+   * Returns the roles that can dump the user's tables, except superusers and members of {@code
+   * pg_read_all_data}, which need no grant.
+   */
   public static List<DumpRole> all(PostgresDatabase database, Tables tables) throws SQLException {
     String ours =
         tables.ours().stream()
@@ -67,7 +73,7 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
     return new DumpRole(row.getString(1), row.getBoolean(2), unreadable);
   }
 
-  /** Why its dump fails now, with the grant that repairs it. */
+  /** Returns a warning that says why the role's dump fails now, with the grant that repairs it. */
   public String warning(Tables tables) {
     List<String> grants = new ArrayList<>();
     for (String schema : unreadable.stream().map(Relation::schema).distinct().toList()) {
@@ -77,7 +83,10 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
         .formatted(name, hint(String.join("; ", grants), ""));
   }
 
-  /** The same before a plan that leaves it without access to a schema. */
+  /**
+   * Returns a warning that the role's dump will fail once a plan has left it without access to our
+   * tables in a schema, with the grant that repairs it.
+   */
   public String warningOfNew(String schema) {
     return "Role %s can dump this database, but its pg_dump will fail at our tables in schema %s, until it gets a grant on them. %s"
         .formatted(name, schema, hint(grantOnAllIn(schema), " after this command"));
@@ -93,7 +102,10 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
         .formatted(Sql.identifier(schema), name);
   }
 
-  /** An administrator who is not a superuser may be unable to grant the other tables. */
+  /**
+   * Returns a grant on only our relations in a schema. An administrator who is not a superuser may
+   * be unable to grant access to the other tables.
+   */
   private String grantOnOursIn(String schema) {
     String names =
         unreadable.stream()

@@ -26,7 +26,7 @@ public final class Kafka implements AutoCloseable {
   private final @Nullable Path commandConfig;
   private @Nullable Admin admin;
 
-  /** Reads the client properties. The brokers override those in the file. */
+  /** Reads the client properties. {@code bootstrapServers} overrides the brokers in the file. */
   public Kafka(@Nullable String bootstrapServers, @Nullable Path commandConfig) {
     this.commandConfig = commandConfig;
     settings.put("client.id", "outboxctl");
@@ -41,7 +41,8 @@ public final class Kafka implements AutoCloseable {
             "[%s] is not a properties file".formatted(commandConfig), "double each backslash");
       }
       if (file.containsKey("request.timeout.ms")) {
-        settings.remove("default.api.timeout.ms"); // it must not be the shorter one
+        // Remove our API timeout, which must not be shorter than the file's request timeout.
+        settings.remove("default.api.timeout.ms");
       }
       file.stringPropertyNames().forEach(key -> settings.put(key, file.getProperty(key)));
     }
@@ -92,7 +93,8 @@ public final class Kafka implements AutoCloseable {
     } catch (KafkaException failure) {
       String reason = String.valueOf(Causes.root(failure).getMessage());
       String hint = "check --bootstrap-server and --command-config";
-      // The JAAS parser quotes the token that it stumbles over, which may be the password.
+      // Replace a JAAS error, because the parser quotes the invalid token, which may be the
+      // password.
       reason = reason.contains("JAAS") ? "sasl.jaas.config is missing or invalid" : reason;
       throw reason.startsWith("No resolvable")
           ? CommandException.unreachable("Cannot resolve any Kafka broker", hint)

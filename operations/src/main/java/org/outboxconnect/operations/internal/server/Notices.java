@@ -28,7 +28,10 @@ final class Notices {
     this.warnings = warnings;
   }
 
-  /** The driver lets another thread read the warnings that have arrived so far. */
+  /**
+   * Executes the statement, and reports its new notices and warnings every second. The driver lets
+   * another thread read the warnings that have arrived so far.
+   */
   void execute(String sql) throws SQLException {
     ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     try {
@@ -58,7 +61,10 @@ final class Notices {
     }
   }
 
-  /** Only what our own code raises: PostgreSQL's notices say that something exists already. */
+  /**
+   * Reports a message only if our own PL/pgSQL code has raised it. PostgreSQL's own notices merely
+   * say that something exists already.
+   */
   private void report(ServerErrorMessage message) {
     String text =
         Stream.of(message.getMessage(), message.getDetail(), message.getHint())

@@ -15,10 +15,10 @@ import org.outboxconnect.schema.internal.RelayInstance;
 /**
  * An outbox as {@link Registry} has read it, or as a command will create it.
  *
- * @param table with its schema, quoted for SQL
+ * @param table the table's name with its schema, quoted for SQL
  * @param plainName schema.table without quotes, as Debezium's filters see it
  * @param relay unknown, cdc, polling or switching
- * @param slot without the shard suffix, as is the publication
+ * @param slot the slot's name without the shard suffix; the publication's name has none either
  * @param publishedShards how many of its publications contain it
  * @param hadSlot whether writers have relied on a slot, so that a missing one is a loss
  * @param messages whether writers may emit logical decoding messages
@@ -35,7 +35,10 @@ public record Outbox(
     boolean retired,
     boolean messages) {
 
-  /** As outbox_accepts_binary, which only the owner may call. */
+  /**
+   * Tells whether an outbox accepts binary payloads. It repeats the logic of {@code
+   * outbox_accepts_binary}, which only the owner may call.
+   */
   private static final String ACCEPTS_BINARY =
       """
       SELECT binary_payloads AND NOT (relay <> 'polling' AND ?::text[] && text_only_relays)
@@ -62,7 +65,10 @@ public record Outbox(
         row.getBoolean("messages"));
   }
 
-  /** The same with other names, within the limits of PostgreSQL and of {@code outbox_create}. */
+  /**
+   * Returns a copy with another slot, publication and number of shards. It rejects values beyond
+   * the limits of PostgreSQL and of {@code outbox_create}.
+   */
   public Outbox with(String newSlot, String newPublication, int newShards) {
     String suffix = suffix(newShards, newShards - 1);
     if (newShards < 1 || newShards > 64) {
@@ -106,7 +112,7 @@ public record Outbox(
     return this;
   }
 
-  /** The error for such a name. */
+  /** Returns the error for a publication name that no connector can use. */
   public static CommandException unusablePublication(String name, String hint) {
     return CommandException.usage(
         "No connector can read publication [%s]: Debezium does not quote the name, so it cannot contain capitals, whitespace, commas, quotes or backslashes"
@@ -129,7 +135,7 @@ public record Outbox(
     return publication + shardSlot.substring(slot.length());
   }
 
-  /** A name with the suffix of each shard. */
+  /** Returns a name once for each shard, with that shard's suffix. */
   public List<String> perShard(String name) {
     return IntStream.range(0, shards).mapToObj(shard -> name + suffix(shards, shard)).toList();
   }
@@ -143,7 +149,10 @@ public record Outbox(
     return relay.equals("polling");
   }
 
-  /** Whether its slots and publications belong to it. Every outbox has default names for them. */
+  /**
+   * Whether the outbox's slots and publications really belong to it. Their names alone do not show
+   * that, because every outbox has default names for them.
+   */
   public boolean usesSlot() {
     return hadSlot || publishedShards > 0;
   }
@@ -153,7 +162,10 @@ public record Outbox(
     return relay.equals("cdc") || (publishedShards > 0 && !isPolled());
   }
 
-  /** The migrations always create table outbox, also where only other outboxes are used. */
+  /**
+   * Whether the outbox has a relay or a slot. The migrations always create the table {@code
+   * outbox}, even where only other outboxes are used.
+   */
   public boolean isInUse() {
     return usesSlot() || !relay.equals("unknown");
   }
@@ -167,7 +179,10 @@ public record Outbox(
         (Object) slots().toArray(String[]::new));
   }
 
-  /** The other database of this server that has its slot, as the original of a copy does. */
+  /**
+   * Returns the other database of this server that has the outbox's slot, or null if there is none.
+   * If this database is a copy, that one is its original.
+   */
   public @Nullable String original(PostgresDatabase database) throws SQLException {
     return !usesSlot() || isPolled() || !slots(database, "true").isEmpty()
         ? null
@@ -176,7 +191,10 @@ public record Outbox(
             (Object) slots().toArray(String[]::new));
   }
 
-  /** Its problem in {@code outbox_status}, which exists from V7 on; null if it has none. */
+  /**
+   * Returns the outbox's problem from {@code outbox_status}, or null if it has none. That view
+   * exists from schema V7 on.
+   */
   public @Nullable OutboxProblem problem(PostgresDatabase database) throws SQLException {
     List<Optional<OutboxProblem>> rows =
         database.query(

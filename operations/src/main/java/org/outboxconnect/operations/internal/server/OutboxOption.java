@@ -27,18 +27,21 @@ public final class OutboxOption {
     return name != null;
   }
 
-  /** The named outbox or all, as PostgreSQL has registered them. */
+  /** Returns the outbox that {@code --outbox} names, or else all, from PostgreSQL's registry. */
   public List<Outbox> all(PostgresDatabase database) throws SQLException {
     List<String> tables = all(new PostgresAdmin(database)).stream().map(OutboxAdmin::name).toList();
     return Registry.all(database).stream().filter(each -> tables.contains(each.table())).toList();
   }
 
-  /** The named outbox or the only one, as PostgreSQL has registered it. */
+  /**
+   * Returns the outbox that {@code --outbox} names, or else the only one, from PostgreSQL's
+   * registry.
+   */
   public Outbox one(PostgresDatabase database) throws SQLException {
     return Registry.get(database, one(new PostgresAdmin(database)).name());
   }
 
-  /** The named outbox, or all. */
+  /** Returns the outbox that {@code --outbox} names, or else all. Refuses if there is none. */
   public List<OutboxAdmin> all(StoreAdmin store) {
     List<OutboxAdmin> found = find(store);
     if (found.isEmpty()) {
@@ -49,7 +52,10 @@ public final class OutboxOption {
     return found;
   }
 
-  /** The same, but empty for a consumer's database, which has only an inbox. */
+  /**
+   * Returns the outbox that {@code --outbox} names, or else all. The list is empty for a consumer's
+   * database, which has only an inbox.
+   */
   public List<OutboxAdmin> allBesideInbox(StoreAdmin store) {
     return store.inbox().isInstalled() ? find(store) : all(store);
   }
@@ -64,7 +70,7 @@ public final class OutboxOption {
     return (name == null ? installed : List.of(name)).stream().map(store::outbox).toList();
   }
 
-  /** The named outbox, or the only one. */
+  /** Returns the outbox that {@code --outbox} names, or else the only one. */
   public OutboxAdmin one(StoreAdmin store) {
     List<OutboxAdmin> all = all(store);
     if (all.size() > 1) {

@@ -5,12 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code SELECT} that {@code install} gives the owner of a database for its dumps. It holds
- * only while that role is the only writer, because it covers the payloads of all outboxes.
+ * The {@code SELECT} privilege that {@code install} gives the owner of a database for its dumps.
+ * The owner keeps it only while that role is the only writer, because it covers the payloads of all
+ * outboxes.
  */
 public final class OwnersGrant {
 
-  /** The first argument lists the tables, and the second is the statement for each relation. */
+  /**
+   * The template of a block that runs a statement for each of our tables, partitions and sequences.
+   * The first argument is the query that lists the tables, and the second is the statement.
+   */
   private static final String FOR_EACH_RELATION =
       """
       DO $grant$
@@ -65,17 +69,20 @@ public final class OwnersGrant {
 
   private OwnersGrant() {}
 
-  /** For the outbox on the search path. */
+  /** Returns the SQL that lets the database's owner read the outbox on the search path. */
   public static String grantOutbox() {
     return FOR_EACH_RELATION.formatted(OUTBOX_TABLES, GRANT);
   }
 
-  /** For the inbox on the search path, which has no payloads. */
+  /**
+   * Returns the SQL that lets the database's owner read the inbox on the search path, which has no
+   * payloads.
+   */
   public static String grantInbox() {
     return FOR_EACH_RELATION.formatted(INBOX_TABLES, GRANT);
   }
 
-  /** Undoes {@link #grantOutbox}. */
+  /** Returns the SQL that undoes {@link #grantOutbox}. */
   public static String revokeOutbox() {
     return FOR_EACH_RELATION.formatted(OUTBOX_TABLES, REVOKE);
   }

@@ -20,7 +20,10 @@ import org.postgresql.util.HostSpec;
 /** The PostgreSQL database of {@code --url}. Not thread-safe. */
 public final class PostgresDatabase extends PostgresClient {
 
-  /** Keeps the parameters of a plugin or socket factory, which the driver's class would drop. */
+  /**
+   * A data source that keeps the URL parameters of a plugin or socket factory, which the driver's
+   * own class would drop.
+   */
   private static class PluginSource extends PGSimpleDataSource {
     private static final long serialVersionUID = 1;
     private String unknown = "";
@@ -93,13 +96,17 @@ public final class PostgresDatabase extends PostgresClient {
     PGSimpleDataSource replication = new PluginSource();
     configure(replication);
     replication.setReplication("database");
-    replication.setSocketTimeout(0); // the driver would misread a message that one interrupts
+    // Use no timeout, because the driver would misread a message that a timeout interrupts.
+    replication.setSocketTimeout(0);
     replication.setPreferQueryMode(PreferQueryMode.SIMPLE);
     replication.setAssumeMinServerVersion("9.4");
     return replication.getConnection();
   }
 
-  /** Whether the shared connection has its own session. A pooler invents a process ID. */
+  /**
+   * Whether the shared connection has its own session, without a pooler in between. A pooler
+   * reports a process ID that differs from the backend's.
+   */
   public boolean isUnpooled() throws SQLException {
     return holds(
         "SELECT pg_backend_pid() = ?", connection().unwrap(PGConnection.class).getBackendPID());
@@ -112,12 +119,15 @@ public final class PostgresDatabase extends PostgresClient {
     }
   }
 
-  /** The address and the login. */
+  /** Returns the database's address and credentials. */
   public DatabaseUrl url() {
     return url;
   }
 
-  /** The URL's server. Of several, it is the one that a connection reaches. */
+  /**
+   * Returns the address of the URL's server. If the URL has several, it is the one that a
+   * connection reaches.
+   */
   public DatabaseUrl.Address address() throws SQLException {
     if (url.addresses().size() == 1) {
       return url.addresses().get(0);
@@ -134,7 +144,7 @@ public final class PostgresDatabase extends PostgresClient {
     }
   }
 
-  /** Also for the connections of {@link #dataSource}. */
+  /** Puts a schema first on the search path, also for the connections of {@link #dataSource}. */
   @Override
   public void prefer(String first) throws SQLException {
     super.prefer(first);

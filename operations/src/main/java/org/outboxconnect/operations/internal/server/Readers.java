@@ -14,12 +14,13 @@ import org.outboxconnect.operations.internal.cli.Context;
  * The connectors that may relay an outbox. Services that share a Connect cluster often use the same
  * slot and table names, so only confirmed connectors may be changed.
  *
- * @param confirmed their settings name this database literally, or {@code --connector} names them
- * @param unconfirmed their settings fit, but could also mean another database
+ * @param confirmed the connectors whose settings name this database literally, or that {@code
+ *     --connector} names
+ * @param unconfirmed the connectors whose settings fit, but could also mean another database
  */
 public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
 
-  /** Finds the connectors; none without {@code --connect}. */
+  /** Finds the connectors that may relay an outbox. Without {@code --connect}, it finds none. */
   public static Readers of(Context context, Outbox outbox) {
     return of(
         context,
@@ -29,7 +30,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Selects among these connectors.
+   * Selects those of the given connectors that may relay an outbox.
    *
    * @param hasWorkerAddress whether a connector uses the database's address as workers know it
    */
@@ -64,7 +65,10 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
         || (table.equals("outbox") && isOnlyOneInOwnSchema(database, outbox));
   }
 
-  /** The polling connector looks there if its search path has no outbox. */
+  /**
+   * Whether the outbox is the default table in our own schema, and the database has no other
+   * installation. The polling connector looks there if its search path has no outbox.
+   */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
@@ -106,7 +110,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
     return !unconfirmed.isEmpty();
   }
 
-  /** Says why the unconfirmed connectors are left alone. */
+  /** Returns a sentence that explains why the unconfirmed connectors are left alone. */
   public String doubt() {
     return "The settings of connector %s do not show whether it reads this database"
         .formatted(unconfirmed);

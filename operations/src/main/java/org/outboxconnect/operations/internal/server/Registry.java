@@ -26,7 +26,10 @@ public final class Registry {
       FROM outbox_registry
       """;
 
-  /** Before V5, the names are in the comment of a generated function. */
+  /**
+   * Reads the outboxes of a schema before V5, which keeps their slot and publication names in the
+   * comment of a generated function.
+   */
   private static final String BEFORE_V5 =
       """
       SELECT DISTINCT ON (1) class.oid, 'unknown', coalesce(names[1], 'outbox'), coalesce(names[2], 'outbox'), coalesce(names[3], '1')::integer,
@@ -42,8 +45,8 @@ public final class Registry {
       """;
 
   /**
-   * The generated write functions check each shard's slot and publication, unless they keep every
-   * row.
+   * Reconstructs the outboxes from the source of their generated write functions, if the registry
+   * is empty. Those functions check each shard's slot and publication, unless they keep every row.
    */
   private static final String GENERATED =
       """
@@ -60,7 +63,10 @@ public final class Registry {
 
   private Registry() {}
 
-  /** The registered outboxes. Only a role that can read the marks learns of every former slot. */
+  /**
+   * Returns the registered outboxes. {@link Outbox#hadSlot} detects every former slot only if the
+   * current role can read {@code outbox_marks}.
+   */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
     return read(
@@ -93,7 +99,7 @@ public final class Registry {
     return database.query(OUTBOXES.replace("SOURCE", source), Outbox::read);
   }
 
-  /** The schema of its functions, quoted for SQL. */
+  /** Returns the schema of the installation's functions, quoted for SQL. */
   public static String home(PostgresDatabase database) throws SQLException {
     return String.valueOf(
         database.text(

@@ -19,7 +19,11 @@ public record Roles(String suffix) {
   private static final List<String> PURPOSES =
       List.of("owner", "writer", "inserter", "relay", "poller", "monitor", "housekeeper");
 
-  /** A dump that was restored without owners still has its grants. */
+  /**
+   * Finds the suffix of the installation's roles from the owner or the grantees of {@code
+   * outbox_marks}. The grantees count because a dump that was restored without owners still has its
+   * grants.
+   */
   private static final String SUFFIX =
       """
       SELECT parts[1] FROM pg_class, LATERAL (SELECT relowner UNION ALL SELECT grantee FROM aclexplode(relacl)) AS holder (role),
@@ -28,7 +32,10 @@ public record Roles(String suffix) {
       ORDER BY role <> relowner
       """;
 
-  /** Another installation can create the shared roles between the plan and its execution. */
+  /**
+   * The template of a block that runs its first argument, or its second if a role already exists.
+   * Another installation can create the shared roles between the plan and its execution.
+   */
   private static final String UNLESS_TAKEN =
       """
       DO $aliases$ BEGIN
@@ -44,24 +51,36 @@ public record Roles(String suffix) {
           USING HINT = 'Grant outbox_writer%1$s and the other roles with that suffix.';
       END IF;""";
 
-  /** For a row of pg_roles. Before PostgreSQL 16, CREATEROLE is enough. */
+  /**
+   * An SQL condition on a row of {@code pg_roles}: the current role may grant that role. Before
+   * PostgreSQL 16, CREATEROLE is enough.
+   */
   public static final String MAY_GRANT =
       "(pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') OR current_setting('server_version_num')::integer < 160000)";
 
-  /** For a row of pg_roles: it has objects or privileges in some database. */
+  /**
+   * An SQL condition on a row of {@code pg_roles}: the role has objects or privileges in some
+   * database.
+   */
   public static final String IS_USED =
       "oid IN (SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND classid <> 'pg_auth_members'::regclass)";
 
-  /** For a row of pg_roles: it is a shared role that stands for an installation's own. */
+  /**
+   * An SQL condition on a row of {@code pg_roles}: the role is a shared role that is a member of an
+   * installation's own role, and so acts as its alias.
+   */
   public static final String IS_ALIAS =
       "oid IN (SELECT member FROM pg_auth_members WHERE starts_with(pg_get_userbyid(roleid), rolname || '_'))";
 
-  /** Those of the installation on the search path; empty if it has none yet. */
+  /** Returns the roles of the installation on the search path; empty if it has none yet. */
   public static Optional<Roles> find(PostgresDatabase database) throws SQLException {
     return Optional.ofNullable(database.text(SUFFIX)).map(Roles::new);
   }
 
-  /** Roles for a new installation, named after its database, that nothing else uses. */
+  /**
+   * Returns role names for a new installation that are based on its database's name, and that
+   * nothing else uses.
+   */
   public static Roles unused(PostgresDatabase database, String schema) throws SQLException {
     String base =
         "_"
@@ -75,18 +94,20 @@ public record Roles(String suffix) {
     return roles;
   }
 
-  /** A name in the characters that roles and slots can have without quotes. */
+  /**
+   * Converts a name to at most 36 of the characters that roles and slots can have without quotes.
+   */
   public static String word(String name) {
     String word = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "_");
     return word.substring(0, Math.min(word.length(), 36));
   }
 
-  /** One role, such as the {@code writer}. It needs no quotes. */
+  /** Returns the name of the role for a purpose, such as {@code writer}. It needs no quotes. */
   public String name(String purpose) {
     return "outbox_" + purpose + suffix;
   }
 
-  /** All roles. */
+  /** Returns the names of all roles. */
   public String[] names() {
     return PURPOSES.stream().map(this::name).toArray(String[]::new);
   }
@@ -99,8 +120,9 @@ public record Roles(String suffix) {
   }
 
   /**
-   * The statements that let members of the shared roles use a new installation. If another one on
-   * the server answers to the shared roles already, that goes only for outbox_monitor.
+   * Returns the statements that let members of the shared roles use a new installation. If the
+   * shared roles already give access to another installation on the server, the statements cover
+   * only {@code outbox_monitor}.
    */
   public String aliases(PostgresDatabase database) throws SQLException {
     String monitor =
@@ -127,12 +149,15 @@ public record Roles(String suffix) {
     return sql.toString();
   }
 
-  /** Whether the shared roles are free to stand for those of a new installation. */
+  /** Whether the shared roles are still free to become aliases of a new installation's roles. */
   public static boolean isFirst(PostgresDatabase database) throws SQLException {
     return SHARED.areFree(database, "rolname <> 'outbox_monitor' AND " + IS_ALIAS);
   }
 
-  /** Whether the installation still has their grants, but another owner, as after some restores. */
+  /**
+   * Whether the installation still has the grants to these roles, but another owner, as after some
+   * restores.
+   */
   public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
     return database.holds(
         "SELECT pg_get_userbyid(relowner) <> ? FROM pg_class WHERE oid = to_regclass('outbox_marks')",

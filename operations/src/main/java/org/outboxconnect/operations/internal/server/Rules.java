@@ -21,13 +21,17 @@ public final class Rules {
   private static final Duration MAX_DELAY = Duration.ofSeconds(60);
 
   /**
-   * Debezium's class confirms heartbeats with the worker's offset flush, by default once a minute.
+   * The default delay limit for Debezium's {@code PostgresConnector}. It is longer, because that
+   * class confirms heartbeats with the worker's offset flush, by default once a minute.
    */
   private static final Duration MAX_DEBEZIUM_DELAY = Duration.ofMinutes(3);
 
   private Rules() {}
 
-  /** The findings for one outbox, with the default limit of its relay if none is given. */
+  /**
+   * Returns the findings for one outbox. If {@code maxDelay} is null, the default delay limit of
+   * its relay applies.
+   */
   public static List<Finding> of(
       String outbox, OutboxAdmin.Status status, @Nullable Duration maxDelay) {
     OutboxAdmin.Relay relay = status.relay();

@@ -9,17 +9,26 @@ import java.util.Map;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
-/** The properties of a PostgreSQL server that make CDC unsafe. An error does harm already. */
+/**
+ * Finds the properties of a PostgreSQL server that make CDC unsafe. A finding is an error if it is
+ * already doing harm.
+ */
 public final class ServerRisks {
 
-  /** Without pg_read_all_stats, the state is hidden. */
+  /**
+   * Finds the slots whose connector PostgreSQL has chosen as a synchronous standby. Without
+   * pg_read_all_stats, that state is hidden.
+   */
   private static final String SYNCHRONOUS =
       """
       SELECT slot_name FROM pg_replication_slots JOIN pg_stat_replication ON pid = active_pid
       WHERE slot_name = ANY (?::name[]) AND sync_state IN ('sync', 'quorum') ORDER BY 1
       """;
 
-  /** By major version. docs/compatibility.md gives the reasons. */
+  /**
+   * The oldest minor version that gets no warning, by major version. docs/compatibility.md gives
+   * the reasons.
+   */
   private static final Map<Integer, Integer> MINIMUM_MINOR =
       Map.of(14, 18, 15, 15, 16, 11, 17, 7, 18, 1);
 

@@ -39,7 +39,7 @@ public final class Sql {
     List<String> statements = new ArrayList<>();
     statements.add("SET outbox.table_name = " + literal(table) + ";");
     for (String path : paths) {
-      // A block that commits must be sent by itself.
+      // Split the file before each block, because a block that commits must be sent by itself.
       statements.addAll(List.of(read(path).split("(?m)^(?=DO \\$block\\$)", -1)));
     }
     return statements;
@@ -54,8 +54,8 @@ public final class Sql {
   }
 
   /**
-   * Runs repeatable statements beside running relays, and retries one that collides with another
-   * session, unless it is part of a larger transaction.
+   * Runs statements that are safe to repeat, while relays may be running. A statement that collides
+   * with another session is retried, unless it is part of a larger transaction.
    */
   public static void runWithRetries(Context context, List<String> statements) throws SQLException {
     for (String sql : statements) {
@@ -84,7 +84,7 @@ public final class Sql {
     run(context.database(), statements, context.output()::message, context.output()::warning);
   }
 
-  /** The same, with other receivers. */
+  /** Runs statements one by one, and passes their notices and warnings to the given consumers. */
   public static void run(
       PostgresDatabase database,
       List<String> statements,

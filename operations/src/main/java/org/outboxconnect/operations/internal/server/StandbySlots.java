@@ -14,15 +14,19 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * The standbys that the slots and commits of an outbox wait for. It needs no privilege, but sees
- * more with pg_monitor.
+ * Inspects the standbys that the slots and commits of an outbox wait for. It needs no privilege,
+ * but sees more with pg_monitor.
  */
 public final class StandbySlots {
 
   /** The rule for a missing synchronous standby. */
   public static final String BLOCKS_COMMITS = "standby-blocks-commits";
 
-  /** Columns of PostgreSQL 17 are read as JSON. The extension can also wait for only some. */
+  /**
+   * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL
+   * 17 has added are read through JSON. The list of the pg_failover_slots extension counts only if
+   * it waits for all entries, because it can also wait for only some.
+   */
   private static final String ENTRIES =
       """
       WITH logical AS (
@@ -51,16 +55,25 @@ public final class StandbySlots {
         AND current_setting('max_wal_senders') <> '0'
       """;
 
-  /** A base backup confirms no commit. Without pg_monitor, the state is null. */
+  /**
+   * Lists the connected standbys that can confirm commits, which a base backup does not. Without
+   * pg_monitor the state is null, and every connection counts.
+   */
   private static final String CONNECTED =
       "SELECT application_name FROM pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
 
-  /** A standby confirms WAL as soon as it has flushed it. */
+  /**
+   * How long to wait for a standby to confirm WAL. A standby confirms WAL as soon as it has flushed
+   * it.
+   */
   private static final Duration CONFIRMATION = Duration.ofSeconds(5);
 
   private static final Duration POLL = Duration.ofMillis(200);
 
-  /** One name in a setting. It has a fault unless a standby streams through it. */
+  /**
+   * One slot name in a setting that lists standby slots. It has a fault unless a standby streams
+   * through that slot.
+   */
   public record Entry(
       String setting,
       String name,
@@ -75,14 +88,15 @@ public final class StandbySlots {
   private final PostgresDatabase database;
   private final Outbox outbox;
 
-  /** Reads nothing yet. */
+  /** Prepares to inspect the standbys of an outbox, without querying the database yet. */
   public StandbySlots(PostgresDatabase database, Outbox outbox) {
     this.database = database;
     this.outbox = outbox;
   }
 
   /**
-   * Adds the standbys that hold something back to an outbox's findings, as the cause of a delay.
+   * Returns an outbox's findings together with one for each standby that holds back its slot or its
+   * commits. A finding about a delay then names that standby as the thing to repair first.
    */
   public List<Finding> explain(List<Finding> others) throws SQLException {
     boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(Rules.DELAYED));
@@ -108,7 +122,10 @@ public final class StandbySlots {
     return findings;
   }
 
-  /** A promoted standby can have inherited the list that names itself. */
+  /**
+   * Returns a finding if commits wait because too few synchronous standbys are streaming. For
+   * example, a promoted standby can have inherited the list that names itself.
+   */
   private List<Finding> blockedCommits() throws SQLException {
     String names = database.text(AWAITED_BY_COMMITS);
     if (names == null
@@ -142,7 +159,10 @@ public final class StandbySlots {
             .formatted(entry.name, entry.setting));
   }
 
-  /** The connected standbys that are not proven to follow. A suspect one takes 90 seconds. */
+  /**
+   * Returns the connected standbys whose copy of the slot is not proven to follow the original. It
+   * watches a suspect copy for up to 90 seconds.
+   */
   public List<Entry> doubtfulCopies() throws SQLException {
     return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
         .stream()
@@ -152,7 +172,10 @@ public final class StandbySlots {
         .toList();
   }
 
-  /** A stale slot never moves, and a healthy copy under load may never be seen level. */
+  /**
+   * Whether a copy that looks stale now has followed or advanced while it was watched. A stale slot
+   * never moves, whereas a healthy copy under load may never be seen level with the original.
+   */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
         && (entry.first.copy == StandbyCopy.FOLLOWS
@@ -196,7 +219,8 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // A slot that nothing reads stands still, as a stale one on the standby does.
+    // Treat the copy's state as unknown if nothing reads our slot. Such a slot stands still, just
+    // as a stale one on the standby does.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

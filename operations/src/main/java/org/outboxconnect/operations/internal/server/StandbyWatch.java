@@ -18,7 +18,11 @@ public final class StandbyWatch implements AutoCloseable {
 
   private static final int INTERVAL_SECONDS = 2;
 
-  /** A role sees the wait events of its own sessions, and the names of all standbys. */
+  /**
+   * Finds this command's commits that wait for a synchronous standby, and the connected standbys.
+   * It needs no privilege: a role sees the wait events of its own sessions, and the names of all
+   * standbys.
+   */
   private static final String WAIT =
       """
       SELECT current_setting('synchronous_standby_names'),
@@ -50,7 +54,9 @@ public final class StandbyWatch implements AutoCloseable {
     try {
       wait = read();
     } catch (SQLException unreadable) {
-      return; // the command itself reports an unreachable server, and the role may have a limit
+      // Ignore the failure. The command itself reports an unreachable server, and the role may have
+      // a connection limit.
+      return;
     }
     if (wait.standbys.isEmpty()) {
       thread.shutdown();

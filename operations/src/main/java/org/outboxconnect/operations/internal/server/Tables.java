@@ -12,19 +12,25 @@ import org.outboxconnect.schema.internal.Namesakes;
 import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
-/** The tables of a database, and which of them an installation has created. Any role may ask. */
+/**
+ * The tables of a database, and which of them an installation has created. Reading them needs no
+ * privilege.
+ */
 public record Tables(List<Table> all) {
 
   /** One table or partition, with the names that the catalog has. */
   public record Table(long oid, String schema, String name, boolean isOurs) {
 
-    /** As Debezium's filters see it. */
+    /** Returns schema.table without quotes, as Debezium's filters see it. */
     public String plainName() {
       return schema + "." + name;
     }
   }
 
-  /** The parameters are the schemas and the names of the tables that the migrations create. */
+  /**
+   * Lists all tables, and whether each is ours. The parameters are the schemas and the names of the
+   * tables that the migrations create.
+   */
   private static final String ALL =
       """
       WITH outboxes AS (
@@ -46,7 +52,7 @@ public record Tables(List<Table> all) {
 
   private static final String BY_PREFIX = "(outbox|inbox)(_.*)?";
 
-  /** Reads them from the catalog. */
+  /** Reads the tables of a database from the catalog. */
   public static Tables read(PostgresDatabase database) throws SQLException {
     List<String> schemas = new ArrayList<>();
     List<String> names = new ArrayList<>();
@@ -70,7 +76,7 @@ public record Tables(List<Table> all) {
             names.toArray(String[]::new)));
   }
 
-  /** Those of all installations. */
+  /** Returns the tables that any of our installations has created. */
   public List<Table> ours() {
     return all.stream().filter(Table::isOurs).toList();
   }
@@ -89,7 +95,10 @@ public record Tables(List<Table> all) {
         .collect(Collectors.joining("|"));
   }
 
-  /** The user will create further tables in public, even if it has none yet. */
+  /**
+   * Returns the regular expression for our tables in one schema. It never matches all of {@code
+   * public}, because the user will create tables there, even if there are none yet.
+   */
   private String patternIn(String schema) {
     if (hasOnlyOurs(schema) && !schema.equals("public")) {
       return ".*";
