@@ -18,9 +18,9 @@ import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
 
 /**
- * Selects the messages of pgoutput that may be events, by the connector's own {@link
- * OutboxChanges}. The connector decides about the rest when it reads them, such as the rows of a
- * backup table, which can still be registered before then.
+ * Selects the pgoutput messages that may be events, using the connector's own {@link
+ * OutboxChanges}. Doubtful ones are kept, and the connector decides about them when it reads them.
+ * An example is the rows of a backup table, which can still be registered before then.
  */
 final class Changes {
 
@@ -28,7 +28,7 @@ final class Changes {
   private static final Pattern ID =
       Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
-  /** How {@code outbox_emit} begins a message. */
+  /** Matches the event ID with which {@code outbox_emit} begins a message. */
   private static final Pattern MESSAGE_ID = Pattern.compile("\\{\"id\":\"(" + ID.pattern() + ")\"");
 
   private static final byte[] NO_RELATION = {};
@@ -36,7 +36,11 @@ final class Changes {
   private static final long DROPPED = -1;
   private static final long UNREGISTERED = 0;
 
-  /** The connector knows a registered outbox by its name, which another table may have by now. */
+  /**
+   * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of one.
+   * The name matters because the connector knows a registered outbox by its name, which another
+   * table may have by now.
+   */
   private static final String OF_TABLE =
       """
       SELECT given = 'outbox_heartbeat'::regclass, given IN (SELECT outbox_table FROM outbox_registry),
@@ -45,7 +49,10 @@ final class Changes {
       FROM (SELECT ?::oid::regclass) AS relation (given)
       """;
 
-  /** Every slot sees every message. */
+  /**
+   * Returns the OID of the outbox that a message prefix names, 0 if it is not registered, or -1 if
+   * this slot's connector drops such messages. Every slot sees every message.
+   */
   private static final String OF_PREFIX =
       """
       SELECT CASE WHEN outbox_cdc_messages_until(?::text, ?::text, prefix) = '-infinity' THEN -1 ELSE coalesce((
@@ -83,7 +90,7 @@ final class Changes {
     this.publication = publication;
   }
 
-  /** Null unless the message has to be stored. */
+  /** Returns the change to store for a message, or null if the message need not be stored. */
   @Nullable Change select(PgOutput.Message parsed, ByteBuffer message) throws SQLException {
     if (parsed instanceof PgOutput.Insert insert) {
       return insert(insert, message);
@@ -154,7 +161,10 @@ final class Changes {
         : new Change(outbox, idOf(emitted), true, NO_RELATION, bytes(message));
   }
 
-  /** Recovery needs it to see that the event's safety copy is redundant. */
+  /**
+   * Extracts the event ID from a logical decoding message. Recovery needs it to see that the
+   * event's safety copy is redundant.
+   */
   private static String idOf(PgOutput.Emitted emitted) {
     ByteBuffer content = emitted.content();
     String start =

@@ -15,12 +15,17 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.outboxconnect.operations.internal.cli.Json;
 
-/** The safety copies of a slot's events. Without outbox V21, there are none. */
+/**
+ * Stores and deletes the safety copies of a slot's events. An outbox schema before V21 has none.
+ */
 final class Copies {
 
   private static final int DELETED_PER_CALL = 5_000;
 
-  /** Deleting a copy writes its key, and can write its page. */
+  /**
+   * The estimated WAL, in bytes, for deleting one copy. A deletion writes the copy's key, and can
+   * write its page.
+   */
   private static final int WAL_PER_DELETION = 500;
 
   private final Connection store;
@@ -39,7 +44,10 @@ final class Copies {
             row -> row.getBoolean(1));
   }
 
-  /** Makes writers copy from the next second on. Returns the LSN that earlier runs have reached. */
+  /**
+   * Makes writers store safety copies from the next second on. Returns the LSN that earlier runs
+   * have reached.
+   */
   long start() throws SQLException {
     return note(null, null, true);
   }
@@ -64,10 +72,10 @@ final class Copies {
   }
 
   /**
-   * Copies what has committed before an LSN, and has no copy yet.
+   * Stores a safety copy of each event that has committed before an LSN and has no copy yet.
    *
-   * @param budget the WAL that it may write
-   * @return false if that was not enough
+   * @param budget the bytes of WAL that it may write
+   * @return false if the budget was not enough
    */
   boolean store(SlotReader reader, long end, long budget)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -125,7 +133,10 @@ final class Copies {
     }
   }
 
-  /** A message's own content, or a row's column texts as a JSON object. */
+  /**
+   * Returns the content of a safety copy: a message's own content, or a row's column texts as a
+   * JSON object.
+   */
   private static byte[] contentOf(Changes.Change change) throws IOException {
     PgOutput.Message parsed = PgOutput.parse(ByteBuffer.wrap(change.message()));
     if (parsed instanceof PgOutput.Emitted emitted) {

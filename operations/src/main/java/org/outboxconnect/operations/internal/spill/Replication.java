@@ -16,7 +16,11 @@ final class Replication {
 
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
-  /** A commit waits only if its transaction has written WAL. No reader sees this message. */
+  /**
+   * Commits a transaction that changes nothing but waits for the synchronous standbys. It emits a
+   * message and rolls that back, because a commit waits only if its transaction has written WAL. No
+   * reader sees the message.
+   */
   private static final String EMPTY_COMMIT =
       """
       BEGIN; SET LOCAL synchronous_commit = on;
@@ -24,7 +28,10 @@ final class Replication {
       COMMIT
       """;
 
-  /** The slot must not move, because a failover would lose the events that it has passed. */
+  /**
+   * Thrown if a standby does not receive the WAL. The slot must then not move, because a failover
+   * would lose the events that it has passed.
+   */
   static final class StandbyDown extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -42,9 +49,9 @@ final class Replication {
   }
 
   /**
-   * Returns when the standbys have all that is committed.
+   * Waits until the standbys have everything that is committed.
    *
-   * @throws StandbyDown if one does not get there
+   * @throws StandbyDown if a standby does not catch up
    */
   void await() throws SQLException, InterruptedException {
     awaitSlots();
@@ -80,7 +87,10 @@ final class Replication {
     }
   }
 
-  /** The server reports a cancelled wait as success, so only the time tells. */
+  /**
+   * Waits until the synchronous standbys confirm a commit. The server reports a cancelled wait as
+   * success, so a timeout is detected from a warning or from the elapsed time.
+   */
   private void awaitSynchronous() throws SQLException {
     long start = System.nanoTime();
     try (Statement statement = store.createStatement()) {

@@ -16,20 +16,27 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 
 /**
- * Secures the events of one slot. Storing them writes WAL, which the slot retains too. So each pass
- * has a budget, and is followed by another that passes what it has written.
+ * Secures the events of one slot, by moving or copying them. Storing them writes WAL, which the
+ * slot retains too. Each pass therefore has a WAL budget, and is followed by another pass that
+ * moves the slot past the WAL that it has written.
  */
 final class Rescue implements AutoCloseable {
 
-  /** Passing less of its own WAL than this is not worth another pass. */
+  /** The amount of its own WAL below which another pass to release it is not worthwhile. */
   private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
-  /** Writers look at most once a second whether they have to store copies. */
+  /**
+   * How long to wait until writers notice that they have to store copies. They check at most once a
+   * second.
+   */
   private static final long WRITERS_NOTICE_MILLIS = 1_100;
 
   private static final int OPEN_TRANSACTION_POLLS = 20;
 
-  /** A transaction with an older snapshot does not see that it has to store copies. */
+  /**
+   * Lists the open transactions and snapshots of other sessions, and the prepared transactions. A
+   * transaction with an older snapshot does not see that it has to store copies.
+   */
   private static final String TRANSACTIONS_AND_SNAPSHOTS =
       """
       SELECT concat(pid, ' ', horizon) FROM pg_stat_activity, unnest(ARRAY[backend_xid, backend_xmin]) AS horizon
@@ -72,6 +79,8 @@ final class Rescue implements AutoCloseable {
   }
 
   /**
+   * Waits until the standbys have everything that is committed.
+   *
    * @throws Replication.StandbyDown if the slot could not be moved now
    */
   void requireStandbys() throws SQLException, InterruptedException {
@@ -80,7 +89,7 @@ final class Rescue implements AutoCloseable {
   }
 
   /**
-   * Moves the events, and releases their WAL.
+   * Moves the events out of the slot, and releases their WAL.
    *
    * @return false if it has stopped, because the headroom is too small
    * @throws Replication.StandbyDown if the slot cannot be moved any further
@@ -170,7 +179,8 @@ final class Rescue implements AutoCloseable {
   }
 
   /**
-   * The current time, once the transactions that are open now have ended. Null if that takes long.
+   * Waits until the transactions that are open now have ended, and returns the time at which the
+   * wait began. Returns null if they have not ended after about a second.
    */
   private @Nullable OffsetDateTime timeOnceEnded(OpenTransactions transactions)
       throws SQLException, InterruptedException {

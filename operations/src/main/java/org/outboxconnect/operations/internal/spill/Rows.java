@@ -18,14 +18,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes that have been read from a slot and not yet stored. What does not fit in memory goes to a
- * temporary file, which the system removes also if the process is killed.
+ * Buffers the changes that have been read from a slot and not yet stored. What does not fit in
+ * memory goes to a temporary file, which the system removes even if the process is killed.
  */
 final class Rows implements AutoCloseable {
 
   private static final long BATCH_BYTES = 2 << 20;
 
-  /** The WAL of a stored row's header and index entries, roughly. */
+  /** The approximate bytes of WAL for a stored row's header and index entries. */
   private static final int ROW_BYTES = 320;
 
   /** A change, with the ID and the commit time of its transaction. */
@@ -37,7 +37,7 @@ final class Rows implements AutoCloseable {
     }
   }
 
-  /** Takes a few megabytes of rows. */
+  /** Receives one batch, which has a few megabytes of rows. */
   interface BatchAction {
     void accept(List<Row> batch) throws SQLException, IOException;
   }
@@ -61,7 +61,7 @@ final class Rows implements AutoCloseable {
     return walBytes;
   }
 
-  /** Passes all rows on in their order, and forgets them. */
+  /** Passes all rows to the action in their order, and empties the buffer. */
   void drain(BatchAction action) throws SQLException, IOException {
     if (file != null) {
       DataInputStream in =
@@ -118,7 +118,7 @@ final class Rows implements AutoCloseable {
     return rows;
   }
 
-  /** Forgets all rows. It can be used again. */
+  /** Discards all rows. The buffer can be used again afterwards. */
   @Override
   public void close() throws IOException {
     batch.clear();

@@ -39,10 +39,13 @@ final class SlotReader implements AutoCloseable {
   private final Transactions transactions;
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
-  /** Everything that committed before this LSN has been received. */
+  /** The LSN before which every commit has been received. */
   private long received;
 
-  /** The same, without the transaction that {@link #next} has just returned. */
+  /**
+   * The LSN before which every commit has been received, not counting the transaction that {@link
+   * #next} has just returned.
+   */
   private long reached;
 
   SlotReader(PostgresDatabase database, StalledSlot slot, Start start)
@@ -58,7 +61,8 @@ final class SlotReader implements AutoCloseable {
       replication.close();
       throw e;
     }
-    // The reply says how far the server has read. It also keeps the connection open.
+    // Send a status update regularly. The server's reply says how far it has read, and the updates
+    // also keep the connection open.
     var unused = timer.scheduleWithFixedDelay(this::sendStatus, 0, 200, TimeUnit.MILLISECONDS);
   }
 
@@ -74,7 +78,10 @@ final class SlotReader implements AutoCloseable {
     return replication.unwrap(PGConnection.class).getBackendPID();
   }
 
-  /** The slot may be moved to this LSN once all transactions before the latest one are stored. */
+  /**
+   * Returns the LSN to which the slot may be moved once all transactions before the latest one are
+   * stored.
+   */
   long reached() {
     return reached;
   }
@@ -108,7 +115,10 @@ final class SlotReader implements AutoCloseable {
     return null;
   }
 
-  /** The server sends nothing while it decodes a large transaction without events. */
+  /**
+   * Whether the WAL sender is busy rather than waiting. The server sends nothing while it decodes a
+   * large transaction without events.
+   */
   private boolean isDecoding() throws SQLException {
     return database.holds(
         "SELECT wait_event IS NULL OR wait_event_type IN ('IO', 'LWLock') FROM pg_stat_activity WHERE pid = ?",
@@ -121,11 +131,15 @@ final class SlotReader implements AutoCloseable {
     stream.forceUpdateStatus();
   }
 
-  /** Waits until the slot shows a confirmation. The reader is of no further use. */
+  /**
+   * Waits until the slot shows that an LSN is confirmed. The reader cannot be used afterwards,
+   * because it discards the messages that arrive meanwhile.
+   */
   void finishAt(long lsn) throws SQLException, InterruptedException {
     long since = System.nanoTime();
     while (slot.confirmedLsn() < lsn) {
-      while (stream.readPending() != null) {} // or the server cannot finish a large transaction
+      // Discard the pending messages, or else the server cannot finish a large transaction.
+      while (stream.readPending() != null) {}
       pause(since, "the server has not moved the slot");
     }
   }

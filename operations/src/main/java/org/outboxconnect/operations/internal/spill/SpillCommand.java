@@ -107,7 +107,11 @@ public final class SpillCommand extends Subcommand {
     return above != null && above.strip().equalsIgnoreCase("auto");
   }
 
-  /** This is PostgreSQL's default, so the chart's schedule must not fail on it. */
+  /**
+   * Warns that {@code --above auto} spills nothing while {@code max_slot_wal_keep_size} is
+   * unlimited. That is PostgreSQL's default, so the chart's scheduled run must not fail because of
+   * it.
+   */
   private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
     context
         .output()
@@ -164,7 +168,10 @@ public final class SpillCommand extends Subcommand {
     }
   }
 
-  /** Negative if every slot is spilled. */
+  /**
+   * Returns the bytes of retained WAL above which a slot is spilled; negative if every slot is
+   * spilled.
+   */
   private long threshold(PostgresDatabase database) throws SQLException {
     if (above == null) {
       return -1;
@@ -187,7 +194,8 @@ public final class SpillCommand extends Subcommand {
         && isAuto()
         && retained <= threshold
         && !StalledSlot.isLost(context.database(), slot.name)) {
-      // The chart schedules this for every connector, also for one that can never be spilled.
+      // Only warn while the slot is below the threshold. The chart schedules this command for every
+      // connector, even for one whose slot can never be spilled.
       context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
       results.add(new Result(slot.name, "refused", 0, 0, retained));
     } else if (obstacle != null) {
@@ -204,7 +212,8 @@ public final class SpillCommand extends Subcommand {
           () -> {
             try {
               spill(context, slot, threshold, patience);
-            } catch (CommandException | SQLException failure) { // the other slots still need it
+            } catch (CommandException | SQLException failure) {
+              // Report the failure and continue, because the other slots still need their spill.
               refuse(context, slot, Failures.explain(failure, context));
             } catch (IOException failure) {
               refuse(context, slot, noTemporaryFile(slot, failure));

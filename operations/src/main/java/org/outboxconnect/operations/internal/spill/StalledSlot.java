@@ -36,7 +36,7 @@ final class StalledSlot {
   /**
    * Starts to watch the slot.
    *
-   * @param isCheck whether to record that a spill has looked at it
+   * @param isCheck whether to record that a spill has checked the slot
    */
   StalledSlot(PostgresDatabase database, String name, String publication, boolean isCheck)
       throws SQLException {
@@ -68,7 +68,7 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    // A schema before V21 does not check this.
+    // Check two_phase here, because outbox_spill_obstacle does not before schema V21.
     return database.holds("SELECT two_phase" + OWN, name)
         ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
         : database.text("SELECT outbox_spill_obstacle(?::text)", name);
@@ -102,7 +102,7 @@ final class StalledSlot {
     return String.valueOf(database.text("SELECT pg_size_pretty(?)", bytes));
   }
 
-  /** Returns false if another spill has the slot. */
+  /** Takes the slot's advisory lock. Returns false if another spill holds it. */
   boolean lock() throws SQLException {
     return database.holds("SELECT pg_try_advisory_lock(" + LOCK + ")", name);
   }
@@ -112,11 +112,12 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot's reader is up to date or reduces its lag, unless that lag is about to
-   * invalidate the slot. The slot moves in steps, so only the lags just after two steps compare.
+   * Whether the slot's reader is up to date or is reducing its lag. Returns false if that lag is
+   * about to invalidate the slot. The slot moves in steps, so only the lags just after two steps
+   * can be compared.
    *
-   * @param threshold a lag that needs no spill; negative if the command has none, and then sending
-   *     spilled events counts too, although the slot stands still
+   * @param threshold the lag in bytes that needs no spill. It is negative if the command has none;
+   *     then sending spilled events also counts as catching up, although the slot stands still
    */
   boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
@@ -155,7 +156,11 @@ final class StalledSlot {
     return false;
   }
 
-  /** If an open transaction retains most of the WAL, taking the slot would release little. */
+  /**
+   * Whether the slot retains three quarters of its WAL limit, and its lag accounts for at least
+   * half of that WAL. If an open transaction retains most of the WAL, taking the slot would release
+   * little.
+   */
   private boolean isUrgent() throws SQLException {
     long limit = limit(database);
     return limit >= 0 && retained() >= limit / 4 * 3 && lag() >= lastRetained / 2;
@@ -166,12 +171,14 @@ final class StalledSlot {
   }
 
   /**
-   * The WAL that may still be written before the slot exceeds its limit. That is unlimited also if
-   * the next checkpoint would invalidate it anyway.
+   * Returns the bytes of WAL that may still be written before the slot exceeds its limit. The
+   * result is practically unlimited if there is no limit, or if the next checkpoint would
+   * invalidate the slot anyway.
    */
   long headroom() throws SQLException {
     long safe = database.number("SELECT safe_wal_size" + OWN, name);
-    // The server rounds the limit up to the end of a WAL segment.
+    // Do not use all of safe_wal_size, because the server rounds the limit up to the end of a WAL
+    // segment.
     return safe <= 0 ? Long.MAX_VALUE / 2 : Math.max(limit(database) - retained(), safe / 2);
   }
 
@@ -184,7 +191,8 @@ final class StalledSlot {
     long deadline = System.nanoTime() + TAKEOVER.toNanos();
     while (true) {
       try {
-        // Or the server decodes confirmed transactions again, and writes large ones to its disk.
+        // Advance the slot to its confirmed position first. Otherwise the server decodes confirmed
+        // transactions again, and writes large ones to its disk.
         Queries.run(replication, ADVANCE, name);
         return stream(replication, name, mayStream);
       } catch (SQLException e) {
@@ -228,11 +236,14 @@ final class StalledSlot {
         .withSlotOption("publication_names", publication)
         .withSlotOption("messages", true)
         .withStatusInterval(24, TimeUnit.HOURS)
-        .withAutomaticFlush(false) // or the driver confirms what is not stored
+        .withAutomaticFlush(false) // otherwise the driver confirms what is not stored yet
         .start();
   }
 
-  /** Any other process is a recovery or a connector's check, and ends by itself. */
+  /**
+   * Terminates the process that has the slot, if it is a WAL sender. Any other process is a
+   * recovery or a connector's check, and ends by itself.
+   */
   private void endReader() throws SQLException {
     try {
       database.execute(
@@ -252,8 +263,9 @@ final class StalledSlot {
   }
 
   /**
-   * Lets {@code restart_lsn} move past the transactions that have ended. It moves only to a
-   * running-transactions record before which none of them began, hence two.
+   * Makes PostgreSQL log its running transactions twice, so that {@code restart_lsn} can move past
+   * the transactions that have ended. Two records are needed, because it moves only to a
+   * running-transactions record before which none of them began.
    */
   void logRunningTransactions() throws SQLException, InterruptedException {
     if (database.holds(
@@ -267,24 +279,29 @@ final class StalledSlot {
     }
   }
 
-  /** That writes such a record with no privilege but REPLICATION, before it waits for anything. */
+  /**
+   * Makes PostgreSQL log its running transactions. Creating a slot does that before it waits for
+   * anything, and needs no privilege but REPLICATION.
+   */
   private void createAndDropSlot() {
     try {
       database.executeScript(
           "SELECT set_config('lock_timeout', '200ms', true); SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot(('outbox_spill_' || pg_backend_pid())::name, 'pgoutput', true)");
     } catch (SQLException ignored) {
-      // A transaction is open, or no slot is free. The server writes one every 15 seconds anyway.
+      // A transaction is open, or no slot is free. The server logs its running transactions every
+      // 15 seconds anyway.
     }
   }
 
-  /** Commits something, which flushes the WAL with earlier asynchronous commits. */
+  /** Flushes the WAL, including earlier asynchronous commits, by committing a write. */
   void flush() throws SQLException {
     firstSpilled(true);
   }
 
   /**
-   * A reader moves {@code restart_lsn} by one record per confirmation, a second pass by all. That
-   * also removes the files that a failed reader has left on the server.
+   * Moves {@code restart_lsn} as far as possible, by advancing the slot to its confirmed position.
+   * A reader moves it by only one record per confirmation, whereas this second pass moves it by all
+   * of them. The pass also removes the files that a failed reader has left on the server.
    */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {
@@ -293,13 +310,14 @@ final class StalledSlot {
     try {
       database.execute(ADVANCE, name);
     } catch (SQLException e) {
-      if (!isTakenByConnector(e)) { // otherwise it makes that pass itself
+      if (!isTakenByConnector(e)) {
+        // Rethrow unless the connector has taken the slot, in which case it makes that pass itself.
         throw e;
       }
     }
   }
 
-  /** It has the slot, or has just moved it. */
+  /** Whether a failure means that the connector is using the slot, or has just advanced it. */
   private static boolean isTakenByConnector(SQLException failure) {
     return String.valueOf(failure.getSQLState()).matches("55006|55000");
   }

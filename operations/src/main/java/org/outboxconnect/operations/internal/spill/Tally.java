@@ -1,6 +1,8 @@
 package org.outboxconnect.operations.internal.spill;
 
-/** What a spill has committed for one slot. It stays true if a later step fails. */
+/**
+ * Counts what a spill has committed for one slot. The counts stay correct if a later step fails.
+ */
 final class Tally {
   /** Events that have left the slot. */
   long moved;
@@ -8,6 +10,6 @@ final class Tally {
   /** Events that stay in the slot, and now have a safety copy. */
   long copied;
 
-  /** About how much WAL that has written. */
+  /** The approximate bytes of WAL that the spill has written. */
   long walBytes;
 }

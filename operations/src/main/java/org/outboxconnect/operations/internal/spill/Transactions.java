@@ -23,17 +23,25 @@ import org.outboxconnect.contract.internal.postgresql.PgOutput;
  */
 final class Transactions implements AutoCloseable {
 
-  /** The function takes the 64-bit form of an ID, which is the one nearest to the newest ID. */
+  /**
+   * Selects the given transaction IDs that were rolled back. {@code pg_xact_status} takes the
+   * 64-bit form of an ID, which is the one nearest to the newest ID.
+   */
   private static final String ROLLED_BACK =
       """
       SELECT id FROM unnest(?::bigint[]) AS id, CAST(pg_snapshot_xmax(pg_current_snapshot())::text AS bigint) AS newest
       WHERE pg_xact_status((newest + ((id - newest + 2147483648) & 4294967295) - 2147483648)::text::xid8) = 'aborted'
       """;
 
-  /** Its ID and commit time identify a transaction, unlike where it ends. */
+  /**
+   * The ID, commit time and end LSN of a transaction. The ID and the commit time identify it; the
+   * end LSN alone does not.
+   */
   record Identity(long id, long micros, long endLsn) {}
 
-  /** The changes that may be events. The caller closes it. */
+  /**
+   * A committed transaction, with those of its changes that may be events. The caller closes it.
+   */
   record Committed(Identity identity, Pending changes) implements AutoCloseable {
 
     long walBytes() {
@@ -58,8 +66,9 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * A streamed logical decoding message names only its top-level transaction, so nothing shows
-   * whether a rollback to a savepoint has undone it. Read the slot again without streaming.
+   * Thrown if a streamed transaction contains a logical decoding message. Such a message names only
+   * its top-level transaction, so nothing shows whether a rollback to a savepoint has undone it.
+   * The caller must read the slot again without streaming.
    */
   static final class UnknownOutcome extends Exception {
     private static final long serialVersionUID = 1;
@@ -68,7 +77,10 @@ final class Transactions implements AutoCloseable {
   static final class Pending {
     private final Rows rows = new Rows();
 
-    /** Without those that were rolled back. */
+    /**
+     * The WAL that storing the changes takes, by subtransaction. Subtransactions that were rolled
+     * back are removed at the commit.
+     */
     private final Map<Long, Long> walBytesOfSubtransaction = new HashMap<>();
 
     private boolean hasStreamedMessages;
@@ -92,7 +104,10 @@ final class Transactions implements AutoCloseable {
     return begun != null;
   }
 
-  /** Takes the next message, and returns the transaction that it completes. */
+  /**
+   * Processes the next message. Returns the transaction that it commits, or null if it commits none
+   * that has changes to store.
+   */
   @Nullable Committed read(ByteBuffer message, long lsn)
       throws SQLException, IOException, UnknownOutcome {
     ByteBuffer fields = message.duplicate();
@@ -108,7 +123,7 @@ final class Transactions implements AutoCloseable {
         long endLsn = fields.getLong();
         return commit(new Identity(id, fields.getLong() + PgOutput.POSTGRES_EPOCH_MICROS, endLsn));
       }
-      case 'O' -> {} // an origin names no transaction, also in a block
+      case 'O' -> {} // an origin message has no transaction ID, even in a streamed block
       default -> {
         if (streaming == null) {
           return readWhole(message, lsn);
@@ -153,7 +168,11 @@ final class Transactions implements AutoCloseable {
     }
   }
 
-  /** The server omits this for some large subtransactions, so only the commit decides on those. */
+  /**
+   * Discards the changes of a top-level transaction that was rolled back. It ignores the rollback
+   * of a subtransaction: the server omits that message for some large ones, so only the commit
+   * decides on subtransactions.
+   */
   private void rollBack(long transaction, long subtransaction) throws IOException {
     Pending pending = subtransaction == transaction ? open.remove(transaction) : null;
     if (pending != null) {

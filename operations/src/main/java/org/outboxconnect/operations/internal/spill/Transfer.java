@@ -17,7 +17,10 @@ import org.outboxconnect.operations.internal.spill.Transactions.Identity;
  */
 final class Transfer {
 
-  /** A chunk ends after this much is stored, or after sixteen times as much WAL. */
+  /**
+   * The size of a chunk. A chunk ends when it has this many bytes to store, or when sixteen times
+   * as much WAL has been read.
+   */
   static final long CHUNK_BYTES = 16 << 20;
 
   private final Connection store;
@@ -26,13 +29,18 @@ final class Transfer {
   private final Replication replication;
   private final Tally tally;
 
-  /** The slot repeats this one if a spill was interrupted before it had confirmed it. */
+  /**
+   * The last transaction that an earlier pass has stored. The slot sends it again if that spill was
+   * interrupted before it had confirmed it.
+   */
   private final Identity spilledBefore;
 
   private Identity lastSpilled;
 
   /**
-   * @param store commits locally, so that no lock waits for a standby
+   * Prepares one pass, and reads which transaction was spilled last.
+   *
+   * @param store a connection that commits locally, so that no lock waits for a standby
    */
   Transfer(
       Connection store, StalledSlot slot, SlotReader reader, Replication replication, Tally tally)
@@ -54,7 +62,7 @@ final class Transfer {
   /**
    * Moves what has committed before an LSN, or as much as fits in the budget.
    *
-   * @param budget the WAL that it may write
+   * @param budget the bytes of WAL that it may write
    * @return 0 if it has moved everything, otherwise the WAL that the next step needs
    */
   long run(long end, long budget, Progress progress)
@@ -68,7 +76,8 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Not before it is known whether the chunk was spilled before.
+          // Commit the chunk only after reading past the last spilled transaction. Until then it is
+          // unknown whether the chunk was spilled before.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

@@ -44,7 +44,7 @@ final class WalHolders {
   }
 
   /**
-   * One sentence for each.
+   * Returns one sentence for each thing that still keeps WAL on the disk.
    *
    * @param openBefore the transactions that were open before the spill
    */
