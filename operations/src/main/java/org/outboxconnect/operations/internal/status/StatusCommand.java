@@ -42,7 +42,10 @@ public final class StatusCommand extends Subcommand {
       FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE relname = 'outbox_registry' AND nspname = ?
       """;
 
-  /** A schema before V21 has no copies. */
+  /**
+   * Tells whether this role may ask since when writers store safety copies. A schema before V21 has
+   * neither copies nor that function.
+   */
   private static final String MAY_SEE_COPIES =
       "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";
 
@@ -85,7 +88,10 @@ public final class StatusCommand extends Subcommand {
         context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
   }
 
-  /** It adds the connectors, and the installations in other schemas. */
+  /**
+   * Prints the status on PostgreSQL, which also covers the connectors and the installations in
+   * other schemas.
+   */
   @Override
   protected ExitCode runOnPostgres(Context context) throws SQLException {
     Duration limit = limit();
@@ -133,7 +139,10 @@ public final class StatusCommand extends Subcommand {
     return maxDelay == null ? null : Times.duration("--max-delay", maxDelay);
   }
 
-  /** Returns the connectors, each with its state. */
+  /**
+   * Adds an outbox's safety copies and backlog to the report. Returns its connectors, each with its
+   * state.
+   */
   private List<String> inspect(Context context, String table) throws SQLException {
     Outbox outbox = Registry.get(context.database(), table);
     isEmbeddedOnly &= outbox.hasEmbeddedRelay(context.database());
@@ -159,7 +168,10 @@ public final class StatusCommand extends Subcommand {
     return context.hasConnect() ? connectors(context, outbox) : List.of();
   }
 
-  /** The database's state does not wait for a worker that does not answer. */
+  /**
+   * Returns an outbox's connectors, each with its state. A failure to reach Connect is kept until
+   * the end, so that a worker that does not answer does not prevent the report on the database.
+   */
   private List<String> connectors(Context context, Outbox outbox) throws SQLException {
     try {
       if (cluster == null && connectFailure == null) {

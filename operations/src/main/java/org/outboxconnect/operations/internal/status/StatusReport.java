@@ -21,7 +21,9 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 /** The rows and findings that {@code status} prints for any database. */
 final class StatusReport {
 
-  /** What the hints add to their commands. */
+  /**
+   * The {@code --schema} option that is appended to the commands in hints; empty if none is needed.
+   */
   String schemaOption = "";
 
   private final List<String> findings = new ArrayList<>();
@@ -43,7 +45,10 @@ final class StatusReport {
 
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
-  /** Not a finding: if the relay is behind, its delay is one already. */
+  /**
+   * An outbox whose writers are storing safety copies. This is not a finding: if the relay is
+   * behind, its delay is one already.
+   */
   record CopiesRow(String outbox, Instant safetyCopiesSince) {}
 
   void addCopies(String outbox, Instant since) {
@@ -51,9 +56,10 @@ final class StatusReport {
   }
 
   /**
-   * What a large backlog keeps from being exact. It is not a finding.
+   * The parts of an outbox's status that are not exact because of a large backlog. This is not a
+   * finding.
    *
-   * @param estimated columns of {@link OutboxRow}
+   * @param estimated the columns of {@link OutboxRow} that are estimates
    * @param unfinishedCheck a problem code that has not been ruled out yet
    */
   record BacklogRow(String outbox, List<String> estimated, @Nullable String unfinishedCheck) {}
@@ -160,9 +166,10 @@ final class StatusReport {
   }
 
   /**
-   * Prints everything.
+   * Prints the tables and the findings, and returns the exit code.
    *
-   * @param unchecked follows the message that nothing needs attention; null omits that message
+   * @param unchecked the text that follows the message that nothing needs attention; null omits
+   *     that message
    */
   ExitCode print(Output output, @Nullable String unchecked) {
     findings.replaceAll(output::advice);

@@ -11,7 +11,10 @@ import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 
-/** Finds the event that a pending one waits for. Its memory grows with the parked events only. */
+/**
+ * Finds the event that blocks a pending event. Its memory use grows only with the number of parked
+ * events.
+ */
 final class Blockers {
 
   /** One line of the grouped list. */
@@ -64,8 +67,8 @@ final class Blockers {
   }
 
   /**
-   * Takes the events in order. It returns the event itself if that is stopped, and null if it waits
-   * only for the relay.
+   * Returns the event that blocks this one; call it for all events in order. It returns the event
+   * itself if that is parked or waits for its topic, and null if it waits only for the relay.
    */
   @Nullable Pending next(Pending event) {
     if (event.state() == State.HOLDS_TOPIC) {

@@ -57,7 +57,10 @@ final class CauseFilter {
         && (aggregateType == null || aggregateType.equals(event.aggregateType()));
   }
 
-  /** Call it after {@link #selects} has seen all events. */
+  /**
+   * Warns or refuses if {@code --topic} has skipped events whose topic is unknown, and warns if
+   * nothing matches the filters. Call it after {@link #selects} has seen all events.
+   */
   void reportUnknownTopics(Plan plan) {
     String problem = "--topic skips parked events whose topic the relay has not recorded";
     if (hasUnknownTopic && !hasMatched) {

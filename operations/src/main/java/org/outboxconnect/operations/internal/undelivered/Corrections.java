@@ -108,9 +108,9 @@ final class Corrections {
   }
 
   /**
-   * The new texts of the columns that change.
+   * Returns the new texts of the columns that the corrections change.
    *
-   * @param format as the event's headers name it
+   * @param format the payload format that the event's headers name
    */
   Map<String, String> of(
       String id, PayloadFormat format, @Nullable String headers, @Nullable String original) {
@@ -176,8 +176,9 @@ final class Corrections {
   }
 
   /**
-   * Corrected headers still say how the payload is stored, and by default what it is and whether a
-   * record's timestamp is only the time of its send.
+   * Returns the corrected headers. For a payload that is not JSON, they keep the marker of its
+   * format. Unless the correction sets them, they also keep its content type and the entry that
+   * says whether a record's timestamp is only the time of its send.
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {
@@ -196,7 +197,10 @@ final class Corrections {
     return corrected.put(PayloadFormat.MARKER, format.marker()).toString();
   }
 
-  /** A missing node unless it is JSON. The parser's message would quote the text. */
+  /**
+   * Parses JSON, and returns a missing node if the text is invalid. The parser's error is dropped,
+   * because its message would quote the text.
+   */
   private static JsonNode parse(@Nullable String text) {
     try {
       return JSON.readTree(text == null ? "" : text);

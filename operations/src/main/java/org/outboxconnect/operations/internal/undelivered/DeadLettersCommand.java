@@ -130,7 +130,10 @@ public final class DeadLettersCommand {
       return table;
     }
 
-    /** With --all, that includes whatever was dead-lettered in the meantime. */
+    /**
+     * Counts the dead letters that remain after a retry. With {@code --all}, that includes whatever
+     * was dead-lettered in the meantime.
+     */
     List<Count> remaining(Context context, DeadLetters retried) {
       return selection.isAll()
           ? select(context, (List<String>) null).counts()

@@ -6,7 +6,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 import picocli.CommandLine.Option;
 
-/** The mixin of the list commands. */
+/** The option {@code --limit} of the list commands, and the code that prints their rows. */
 final class Listing {
 
   @Option(names = "--limit", paramLabel = "N", description = "The most rows to show. Default: 100.")

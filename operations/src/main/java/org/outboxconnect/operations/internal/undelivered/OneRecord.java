@@ -8,7 +8,7 @@ import org.outboxconnect.operations.internal.cli.Output;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The mixin of the show commands. */
+/** The options of the show commands, and the code that prints a record's content. */
 final class OneRecord {
 
   @Parameters(paramLabel = "ID", description = "An ID from the list.")
@@ -27,7 +27,7 @@ final class OneRecord {
     return payload;
   }
 
-  /** Prints the content if it was asked for. */
+  /** Prints the headers and the payload if {@code --payload} is given. */
   void print(Output output, @Nullable Object headers, Value value) {
     record Content(@Nullable Object headers, String payloadForm, @Nullable String payload) {}
     if (payload) {

@@ -43,7 +43,7 @@ abstract class ParkedChange extends Subcommand {
 
   abstract void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids);
 
-  /** For a selection that can include waiting events. */
+  /** Plans the change for a selection that can include waiting events. */
   abstract void planPending(
       Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected);
 
@@ -109,7 +109,10 @@ abstract class ParkedChange extends Subcommand {
     }
   }
 
-  /** Returns those that the command can change, and reports those that stay blocked. */
+  /**
+   * Returns the IDs of the named waiting events that the command can change, and reports those that
+   * stay blocked.
+   */
   private List<String> namedWaiting(Plan plan, PendingEvents events, Set<String> parked) {
     Set<String> named = Set.copyOf(selection.ids());
     List<String> waiting = new ArrayList<>();
@@ -153,7 +156,7 @@ abstract class ParkedChange extends Subcommand {
     plan.warn("%s is not parked, and stays blocked: %s".formatted(event.id(), why));
   }
 
-  /** The size of a selection. */
+  /** The numbers of parked and waiting events in a selection. */
   record Counts(long parked, long waiting) {
 
     static Counts of(

@@ -85,7 +85,10 @@ public final class ParkedCommand {
     }
   }
 
-  /** One line of the list. The topic is null if only the relay's topic.pattern can tell it. */
+  /**
+   * One line of the list. The topic is null if it can be derived only from the relay's {@code
+   * topic.pattern}.
+   */
   record Row(
       String id,
       String outbox,
@@ -100,7 +103,7 @@ public final class ParkedCommand {
       if (recorded == null
           && type != null
           && type.startsWith(Envelope.TYPE_PREFIX)
-          && type.length() < Limits.AGGREGATE_TYPE_LENGTH) { // or it may be cut off
+          && type.length() < Limits.AGGREGATE_TYPE_LENGTH) { // at the limit, it may be truncated
         return type.substring(Envelope.TYPE_PREFIX.length());
       }
       return recorded;
@@ -203,7 +206,8 @@ public final class ParkedCommand {
     @Override
     void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
       if (!corrections.isEmpty()) {
-        ids.forEach(id -> corrected(events, id)); // refuses before anything has changed
+        // Try all corrections now, so that a refusal comes before anything has changed.
+        ids.forEach(id -> corrected(events, id));
         plan.step(
             "Correct %d parked event(s)".formatted(ids.size()),
             () -> ids.forEach(id -> events.correct(id, corrected(events, id))));
@@ -216,7 +220,8 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Another polling relay can own the new ID, and would not begin with the first event.
+      // Change the aggregate ID of only one event at a time. Another polling relay can own the new
+      // ID, and would not begin with the first event.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

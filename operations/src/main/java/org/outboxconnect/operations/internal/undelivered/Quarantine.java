@@ -21,7 +21,10 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 /** The records of the quarantine topic that belong to one outbox and are not resolved. */
 final class Quarantine {
 
-  /** Bounds the memory: only the headers of each record are kept. */
+  /**
+   * The most unresolved records that are read. This bounds the memory, because only the headers of
+   * each record are kept.
+   */
   private static final int MAX_RECORDS = 100_000;
 
   private static final String KEPT =
@@ -52,7 +55,10 @@ final class Quarantine {
       return headers.get("outbox." + name);
     }
 
-    /** The record names it even if the event's headers were too large for it. */
+    /**
+     * Returns the format of the payload. The record names it even if the event's headers were too
+     * large to include.
+     */
     PayloadFormat format() {
       PayloadFormat named = PayloadFormat.named(field("payload.format"));
       return named == PayloadFormat.JSON ? HeaderSet.formatOf(field("headers")) : named;
@@ -113,7 +119,10 @@ final class Quarantine {
     };
   }
 
-  /** A message that held no event names no table. */
+  /**
+   * Whether an entry belongs to the outbox with this schema and table. An entry for a message that
+   * held no event names no table, and counts for every outbox.
+   */
   private static boolean isFrom(List<String> origin, Entry entry) {
     return entry.field("rule") != null
         && (entry.field("table") == null
@@ -130,7 +139,10 @@ final class Quarantine {
     }
   }
 
-  /** In the order of their quarantining, which for one aggregate is that of the outbox. */
+  /**
+   * Returns the entries in the order in which they were quarantined. For one aggregate, that is the
+   * order of the outbox.
+   */
   List<Entry> entries() {
     return pending.values().stream().sorted(Comparator.comparing(Entry::at)).toList();
   }
@@ -143,7 +155,10 @@ final class Quarantine {
     return pending.size() > reported;
   }
 
-  /** With the columns that were too large for its record, if the relay has stored them. */
+  /**
+   * Returns the entry with the columns that were too large for its record, if the relay has stored
+   * them.
+   */
   Entry whole(Entry entry) throws SQLException {
     if (!mayBeKept(entry)) {
       return entry;
@@ -180,7 +195,10 @@ final class Quarantine {
         && entry.headers().keySet().stream().anyMatch(name -> name.matches("outbox\\..*\\.sha256"));
   }
 
-  /** Records the outcome in the current transaction. Returns false if another run was first. */
+  /**
+   * Records an entry's outcome in the current transaction. Returns false if another run has already
+   * resolved it.
+   */
   boolean resolve(Entry entry, String outcome) throws SQLException {
     pending.remove(entry.key());
     String sql =

@@ -23,14 +23,20 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
   private static final String TAKE_ROW =
       "DELETE FROM %s WHERE id = ?::uuid RETURNING aggregate_type, aggregate_id, event_type, payload::text, headers::text";
 
-  /** A partitioned outbox has no transient mode. */
+  /**
+   * Chooses the write function: {@code _append} to replace a retained row, and otherwise {@code
+   * _write}. A partitioned outbox always gets {@code _append}, because it has no transient mode.
+   */
   private static final String FUNCTION =
       """
       SELECT format('%s.%I', relnamespace::regnamespace, relname || CASE WHEN ? OR relkind = 'p' THEN '_append' ELSE '_write' END)
       FROM pg_catalog.pg_class WHERE oid = ?::regclass
       """;
 
-  /** Replaces a retained row, which also has the values that were too large for the record. */
+  /**
+   * Writes an event again, with its corrections. If the event has a retained row, it replaces that
+   * row and uses its values, which include those that were too large for the record.
+   */
   void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
       throw Corrections.refused(entry.id() + " holds no event", "discard it");
@@ -66,8 +72,9 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
   }
 
   /**
-   * Has the write function check a new topic. A producer's record joins the aggregate of its new
-   * topic and key, which decides its shard and its order.
+   * Adapts the headers and the aggregate to a corrected topic or key. A new topic is added to the
+   * headers, so that the write function checks it. A producer's record joins the aggregate of its
+   * new topic and key, which decides its shard and its order.
    */
   private void follow(Envelope envelope, Map<String, String> event) throws SQLException {
     if (corrections.has("topic")) {
@@ -108,7 +115,8 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     COLUMNS.forEach(column -> putIfPresent(event, column, entry.field(column)));
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
-    if (entry.field("headers.length") == null) { // NULL, not too large
+    if (entry.field("headers.length") == null) {
+      // Missing headers were NULL in this case; they were not omitted for being too large.
       event.putIfAbsent("headers", "{}");
     }
     return event;

@@ -28,8 +28,8 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**
- * The mixin that proves that a waiting event would fail like a parked one: the two agree in
- * everything that the violated rule reads.
+ * The mixin that proves that a waiting event would fail like a parked one. That is the case if the
+ * two agree in everything that the violated rule reads.
  */
 final class SameCause {
 
@@ -69,10 +69,11 @@ final class SameCause {
   }
 
   /**
-   * Selects the events of the filter, and the waiting ones with their faults. It needs the content.
+   * Returns a predicate that selects the filter's events, and the waiting events that have the same
+   * faults. The predicate needs the events' content.
    *
-   * @param isDiscard leaves a polled event that nothing blocks to the relay, whose settings may
-   *     accept it by now
+   * @param isDiscard if true, a polled event that nothing blocks is left to the relay, whose
+   *     settings may accept it by now
    */
   Predicate<Pending> widen(CauseFilter filter, PendingEvents events, boolean isDiscard) {
     Set<String> blocked = new HashSet<>();
@@ -92,7 +93,8 @@ final class SameCause {
                 .add(inputs(event.reason(), event));
           }
         });
-    // The other reasons are names for the same limit, which is the topic's.
+    // Only record-size has a limit of its own. The other size reasons are names for the same limit,
+    // which is the topic's.
     boolean mixesLimits = faults.containsKey("record-size") && faults.size() > 1;
     if (maxBytes != null
         && (mixesLimits || faults.values().stream().flatMap(Set::stream).distinct().count() > 1)) {
@@ -115,7 +117,10 @@ final class SameCause {
             : filter.selects(event);
   }
 
-  /** Call it after {@link #widen}. A limit that is too low would select valid events. */
+  /**
+   * Checks {@code --max-bytes} against the topic's limit, or warns that it cannot. A limit that is
+   * too low would select valid events. Call it after {@link #widen}.
+   */
   void verifyLimit(Plan plan) throws ExecutionException, InterruptedException {
     if (maxBytes == null) {
       return;
@@ -138,7 +143,7 @@ final class SameCause {
     }
   }
 
-  /** What the rule reads, apart from the size. */
+  /** Returns the properties of an event that the violated rule reads, apart from its size. */
   private List<?> inputs(String reason, Pending event) {
     Envelope envelope = envelopeOf(event);
     Envelope.Original record = envelope == null ? null : envelope.original();
@@ -187,8 +192,8 @@ final class SameCause {
   }
 
   /**
-   * Whether its size clears the event. Only the value counts, so one near the limit is left to the
-   * relay.
+   * Whether the event is small enough not to violate a size limit. Only the value is measured, so
+   * an event near the limit is left to the relay.
    */
   private boolean fits(String reason, Pending event) {
     if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {

@@ -30,7 +30,10 @@ final class Selection {
     return ids.stream().map(Selection::normalize).distinct().toList();
   }
 
-  /** Accepts a UUID in either case. Other IDs contain a topic or an LSN, and stay as they are. */
+  /**
+   * Strips whitespace from an ID, and converts a UUID to lower case. Other IDs contain a topic or
+   * an LSN, and keep their case.
+   */
   static String normalize(String id) {
     return isUuid(id.strip()) ? id.strip().toLowerCase(Locale.ROOT) : id.strip();
   }
@@ -40,8 +43,8 @@ final class Selection {
   }
 
   /**
-   * Warns about IDs that are not pending. That is no error, since an earlier run may have ended
-   * them.
+   * Warns about IDs that are not pending. That is not an error, because an earlier run may have
+   * resolved them.
    */
   void warnOfMissing(Collection<String> found, String state, Plan plan) {
     ids().stream()

@@ -22,7 +22,7 @@ final class Topics {
   private Topics() {}
 
   /**
-   * Passes on every record that the topic has now.
+   * Passes every record that the topic has now to the action.
    *
    * @return false if the topic does not exist
    */

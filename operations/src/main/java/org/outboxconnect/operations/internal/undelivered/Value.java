@@ -32,7 +32,10 @@ record Value(String form, @Nullable String text, @Nullable Envelope envelope) {
         : new Value("base64", Base64.getEncoder().encodeToString(bytes));
   }
 
-  /** From the text of a column {@code payload}, which is shown as it is if it is malformed. */
+  /**
+   * Creates a value from the text of the column {@code payload}. A malformed text is shown as it
+   * is.
+   */
   static Value stored(PayloadFormat format, @Nullable String column) {
     if (column == null) {
       return UNAVAILABLE;
