@@ -396,6 +396,7 @@ final class CdcSimulation {
 
   private boolean isDrained() {
     return server.slot() != null
+        && !isSpilling() // it holds the slot, and the delay phase would never let it finish
         && !server.hasSlotSkipped()
         && server.tables().areDrained()
         && ledger.outstanding().isEmpty();
