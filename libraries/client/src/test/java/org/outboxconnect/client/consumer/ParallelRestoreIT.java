@@ -1,5 +1,6 @@
 package org.outboxconnect.client.consumer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.ConnectException;
@@ -7,6 +8,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -21,6 +23,7 @@ import org.outboxconnect.client.CapturedLog;
 import org.outboxconnect.client.consumer.internal.processing.DataSourceRunner;
 import org.outboxconnect.schema.SchemaMigrator;
 import org.outboxconnect.schema.SchemaScripts;
+import org.outboxconnect.stack.process.Wait;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
@@ -70,6 +73,56 @@ class ParallelRestoreIT {
 
     scene.awaitCommitted(5);
     assertThat(scene.effects()).containsExactlyInAnyOrder("blocked", "a1", "a2", "b1");
+    assertThat(scene.effectsOf("a")).containsExactly("a1", "a2");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Inboxes.class)
+  void should_apply_them_again_before_a_duplicate_of_the_last_one(Inboxes inboxes)
+      throws SQLException {
+    applyAheadAndUndo(inboxes);
+
+    send("a", "a2", "north");
+
+    scene.awaitEffects(3);
+    assertThat(scene.effectsOf("a")).containsExactly("a1", "a2");
+  }
+
+  @Test
+  void should_notice_a_lost_checkpoint_when_a_context_stays_in_the_own_database() throws Exception {
+    CountDownLatch occupied = new CountDownLatch(1);
+    CountDownLatch restored = new CountDownLatch(1);
+    send("a", "a1", "north");
+    scene.start(
+        builder(Inboxes.OWN)
+            .parallelKeys(1)
+            .context(
+                message -> {
+                  if (message.key().equals("b")) {
+                    occupied.countDown();
+                    restored.await();
+                  }
+                  return () -> {};
+                }));
+    scene.awaitCommitted(1);
+    send("b", "b1", "north");
+    send("a", "a2", "north");
+    occupied.await();
+    String started = "SELECT started_to FROM inbox_progress WHERE consumer = '%s'";
+    Wait.require(
+        "a2 in memory",
+        Scene.PATIENCE,
+        () -> stack.query(started.formatted(scene.name())).equals(List.of("3")));
+
+    stack.execute(
+        """
+        DELETE FROM effect WHERE scene = '%1$s'; DELETE FROM inbox WHERE consumer = '%1$s';
+        UPDATE inbox_progress SET finished_to = 0, started_to = 0, run = gen_random_uuid() WHERE consumer = '%1$s'
+        """
+            .formatted(scene.name()));
+    restored.countDown();
+
+    scene.awaitEffects(3);
     assertThat(scene.effectsOf("a")).containsExactly("a1", "a2");
   }
 
@@ -146,7 +199,8 @@ class ParallelRestoreIT {
   }
 
   private void send(String key, String value, String tenant) {
-    scene.send(0, key, value, Map.of("id", UUID.randomUUID().toString(), "tenant", tenant));
+    UUID id = UUID.nameUUIDFromBytes(value.getBytes(UTF_8));
+    scene.send(0, key, value, Map.of("id", id.toString(), "tenant", tenant));
     scene.flush();
   }
 }

@@ -39,6 +39,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   private static final Duration BUSY_WAIT = Duration.ofMillis(100);
   private static final Duration LOG_END_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(5);
+  private static final Duration UNTIL_CANCELLED = Duration.ofHours(1);
   private static final Duration IDLE_CHECK = Duration.ofSeconds(10);
 
   private final Settings settings;
@@ -88,13 +89,26 @@ final class PollLoop implements ConsumerRebalanceListener {
 
   private ConsumerRecords<byte[], byte[]> poll(Duration timeout) {
     try {
-      return consumer.poll(timeout);
+      return ofAssigned(consumer.poll(timeout));
     } catch (RetriableException | UnknownMemberIdException | StaleMemberEpochException e) {
       // The last two mean that the group removed this member. The next poll rejoins.
       LOG.log(Level.WARNING, "Polling failed, retrying: {0}", Failures.describe(e));
       closing.pause(settings.backoff().first());
       return ConsumerRecords.empty();
     }
+  }
+
+  /**
+   * Returns the records unless some belong to a partition that was lost. Under the consumer
+   * protocol, Kafka 4.2 can return those in the poll that has reported the loss. They would be
+   * applied before the earlier records that the worker has just dropped.
+   */
+  private ConsumerRecords<byte[], byte[]> ofAssigned(ConsumerRecords<byte[], byte[]> records) {
+    if (assigned.containsAll(records.partitions())) {
+      return records;
+    }
+    seekBack(records);
+    return ConsumerRecords.empty();
   }
 
   /**
@@ -291,12 +305,15 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     if (!isShutDown) {
-      worker.handOver(partitions).ifPresent(open::add);
+      // The rest of the grace period is for recording where the partitions stand.
+      Duration patience = settings.kafka().handlerGracePeriod().multipliedBy(4).dividedBy(5);
+      worker.handOver(partitions, patience).ifPresent(open::add);
     }
     if (!open.isEmpty()) {
       worker.stop();
       // Batches end in their order, so the last one stands for both.
-      if (!open.get(open.size() - 1).awaitEnd(settings.kafka().handlerGracePeriod())) {
+      if (!open.get(open.size() - 1).awaitEnd(settings.kafka().handlerGracePeriod())
+          || worker.busyPartitions().stream().anyMatch(partitions::contains)) {
         LOG.log(
             Level.WARNING,
             "Partitions are revoked while their records are still in flight; their new owner"
@@ -342,7 +359,9 @@ final class PollLoop implements ConsumerRebalanceListener {
     if (inFlight != null) {
       open.add(inFlight);
     }
-    worker.handOver(assigned).ifPresent(open::add);
+    Set<TopicPartition> all = new HashSet<>(assigned);
+    all.addAll(worker.busyPartitions()); // a call can outlast its partition's assignment
+    worker.handOver(all, UNTIL_CANCELLED).ifPresent(open::add);
     if (!open.isEmpty()) {
       worker.stop();
       Batch last = open.get(open.size() - 1);

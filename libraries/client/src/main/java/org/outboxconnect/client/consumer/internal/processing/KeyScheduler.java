@@ -37,6 +37,9 @@ final class KeyScheduler<R> {
   /** A partition with this many ready records for each thread needs no more for now. */
   private static final int READY_PER_THREAD = 4;
 
+  /** The part of its share that a partition may use even if the others have used up the limit. */
+  private static final double RESERVE = 0.1;
+
   /** How much a consumer reads ahead. Each assigned partition gets an equal share. */
   record Limit(int records, long bytes) {}
 
@@ -171,8 +174,23 @@ final class KeyScheduler<R> {
   }
 
   private boolean isBelow(PartitionWindow<R> window, double partOfShare) {
-    return window.size() < partOfShare * limit.records / assigned
-        && window.bytes() < partOfShare * limit.bytes / assigned;
+    double part = isOverdrawn() ? partOfShare * RESERVE : partOfShare;
+    return window.size() < part * limit.records / assigned
+        && window.bytes() < part * limit.bytes / assigned;
+  }
+
+  /**
+   * Whether all partitions together have reached the limit. That happens before each has used its
+   * share if one has read ahead while there were fewer partitions, and is still stuck.
+   */
+  private boolean isOverdrawn() {
+    long records = 0;
+    long bytes = 0;
+    for (PartitionWindow<R> window : windows.values()) {
+      records += window.size();
+      bytes += window.bytes();
+    }
+    return records >= limit.records || bytes >= limit.bytes;
   }
 
   /** Call it before the dead letters of a poll are looked up, and {@link #add} afterwards. */

@@ -1,7 +1,10 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
@@ -10,6 +13,7 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
+import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
@@ -48,6 +52,10 @@ final class Lane {
    */
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
+    if (shared.settings().context() != null) {
+      // The record's transaction may be in another database. After a restore, it cannot even tell.
+      database.execute(tables -> requireCheckpoint(tables, task));
+    }
     try {
       return apply(task, task.predecessors());
     } catch (Restored missing) {
@@ -66,14 +74,10 @@ final class Lane {
     RecordTransactions.Applied applied =
         transactions.applyAhead(
             task.record().readable(),
-            (connection, newRecords) -> {
-              rows.require(connection, predecessors);
-              hasCalledHandler = true;
-            },
+            new PredecessorCheck(task.record().readable(), predecessors),
             tables -> {
-              if (hasCalledHandler
-                  && !tables.progress().hasReached(task.partition(), task.checkpoint())) {
-                throw new Restored();
+              if (hasCalledHandler) {
+                requireCheckpoint(tables, task);
               }
             });
     task.record().isOfTenant = !applied.isInOwnDatabase();
@@ -81,6 +85,40 @@ final class Lane {
       return KeyScheduler.Outcome.FILTERED;
     }
     return applied.calls() > 0 ? KeyScheduler.Outcome.APPLIED : KeyScheduler.Outcome.DUPLICATE;
+  }
+
+  private static void requireCheckpoint(Tables tables, Task<Pending> task) throws SQLException {
+    if (!tables.progress().hasReached(task.partition(), task.checkpoint())) {
+      throw new Restored();
+    }
+  }
+
+  /** Checks in a record's transaction that the inbox still has the earlier records of its key. */
+  private final class PredecessorCheck implements RecordTransactions.Guard {
+    private final Received.WithMessage record;
+    private final List<Pending> predecessors;
+
+    PredecessorCheck(Received.WithMessage record, List<Pending> predecessors) {
+      this.record = record;
+      this.predecessors = predecessors;
+    }
+
+    /**
+     * A duplicate or a replay of a predecessor is about to insert that predecessor's row itself.
+     */
+    @Override
+    public void checkBeforeInsert(Connection connection) throws SQLException {
+      List<UUID> own = List.of(record.inboxId(), record.message().id());
+      rows.require(
+          connection,
+          predecessors.stream().filter(each -> own.contains(each.readable().inboxId())).toList());
+    }
+
+    @Override
+    public void check(Connection connection, int newRecords) throws SQLException {
+      rows.require(connection, predecessors);
+      hasCalledHandler = true;
+    }
   }
 
   /**

@@ -10,8 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.KeyPolicy;
@@ -94,15 +96,22 @@ final class Lanes {
     notifyAll();
   }
 
-  /** Waits until no task of these partitions runs, or until they are revoked. */
-  synchronized void awaitIdle(Collection<TopicPartition> partitions) {
+  /** Waits until no task of these partitions runs, they are revoked, or the deadline has passed. */
+  synchronized void awaitIdle(Collection<TopicPartition> partitions, long deadline) {
     try {
-      while (!isClosed && scheduler.isDraining(partitions) && !lanesOf(partitions).isEmpty()) {
-        wait();
+      while (!isClosed
+          && scheduler.isDraining(partitions)
+          && !lanesOf(partitions).isEmpty()
+          && deadline - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
       }
     } catch (InterruptedException e) {
       // A shutdown interrupts the handlers too. The caller reports what has finished until now.
     }
+  }
+
+  synchronized Set<TopicPartition> busyPartitions() {
+    return busy.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
   }
 
   private List<Lane> lanesOf(Collection<TopicPartition> partitions) {
@@ -128,7 +137,7 @@ final class Lanes {
 
   synchronized void close() {
     isClosed = true;
-    stop(busy.values().stream().flatMap(Set::stream).toList());
+    stop(busyPartitions());
     threads.shutdown();
   }
 

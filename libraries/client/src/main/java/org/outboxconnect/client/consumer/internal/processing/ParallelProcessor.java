@@ -272,9 +272,14 @@ final class ParallelProcessor implements Processor {
   }
 
   @Override
-  public void handOver(Batch batch, Collection<TopicPartition> partitions) {
+  public Set<TopicPartition> busyPartitions() {
+    return lanes.busyPartitions();
+  }
+
+  @Override
+  public void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {
     lanes.stop(partitions); // the previous batch can have started a redrive
-    lanes.awaitIdle(partitions);
+    lanes.awaitIdle(partitions, deadline);
     try {
       pass(
           lanes.ask(KeyScheduler::passes).stream()

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.internal.Stopped;
@@ -44,8 +45,17 @@ interface Processor {
     return false;
   }
 
-  /** Waits for the running records of drained partitions, and reports their final progress. */
-  default void handOver(Batch batch, Collection<TopicPartition> partitions) {}
+  /**
+   * Waits for the running records of drained partitions, and reports their final progress.
+   *
+   * @param deadline when to stop waiting, by {@link System#nanoTime}
+   */
+  default void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {}
+
+  /** The partitions that the lanes are working for. */
+  default Set<TopicPartition> busyPartitions() {
+    return Set.of();
+  }
 
   /** Drops the records of partitions that are revoked or rewound. */
   default void forget(Collection<TopicPartition> partitions) {}

@@ -33,6 +33,9 @@ final class RecordTransactions {
     Guard NONE = (connection, newRecords) -> {};
 
     void check(Connection connection, int newRecords) throws SQLException;
+
+    /** A check at the start of the transaction, which the records' own rows would falsify later. */
+    default void checkBeforeInsert(Connection connection) throws SQLException {}
   }
 
   /**
@@ -90,6 +93,7 @@ final class RecordTransactions {
         transactions.run(
             accepted,
             (connection, hasContext) -> {
+              guard.checkBeforeInsert(connection);
               int calls =
                   transactions.apply(
                       connection, accepted, newRecords -> guard.check(connection, newRecords));

@@ -64,16 +64,24 @@ public final class Worker implements AutoCloseable {
   /**
    * Starts no more records of these partitions. If records of earlier batches can still be running,
    * it returns a batch that ends after them, and that has the final offsets.
+   *
+   * @param patience how long that batch waits for them; it then leaves them unfinished
    */
-  public Optional<Batch> handOver(Collection<TopicPartition> partitions) {
+  public Optional<Batch> handOver(Collection<TopicPartition> partitions, Duration patience) {
+    long deadline = System.nanoTime() + patience.toNanos();
     Set<TopicPartition> leaving = Set.copyOf(partitions);
     if (!processor.drain(leaving)) {
       return Optional.empty();
     }
     stop.request(); // so that no transaction is retried
     Batch last = Batch.empty();
-    executor.execute(() -> run(last, () -> processor.handOver(last, leaving)));
+    executor.execute(() -> run(last, () -> processor.handOver(last, leaving, deadline)));
     return Optional.of(last);
+  }
+
+  /** The partitions whose records of earlier batches are still running, even if they were lost. */
+  public Set<TopicPartition> busyPartitions() {
+    return processor.busyPartitions();
   }
 
   private static void run(Batch batch, Runnable work) {

@@ -299,6 +299,22 @@ final class SimulatedMember {
         "%d records of %s are in memory",
         inMemory.size(),
         partition);
+    int ofOthers = 0;
+    for (var other : scheduler.standings().entrySet()) {
+      KeyScheduler.Standing standing = other.getValue();
+      ofOthers +=
+          other.getKey().equals(partition)
+              ? 0
+              : world
+                  .log
+                  .between(other.getKey(), standing.committable(), standing.position())
+                  .size();
+    }
+    boolean isWithinReserve = butLast.size() * assigned.size() * 10 <= world.limit.records();
+    require(
+        isWithinReserve || ofOthers + butLast.size() < world.limit.records(),
+        "%d records of all partitions are in memory",
+        ofOthers + inMemory.size());
   }
 
   private void report() {
