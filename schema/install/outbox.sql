@@ -6338,7 +6338,13 @@ BEGIN
     AND NOT EXISTS (
       SELECT FROM outbox_home.outbox_held_discards AS discard
       WHERE given.unless_discarded AND discard.event_id = given.id AND discard.slot_name || '' = slot
-        AND CASE WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn ELSE discard.fallback_of = given.outbox AND given.lsn < discard.lsn END);
+        AND CASE
+          WHEN discard.fallback_of IS NULL THEN given.lsn = discard.lsn
+          WHEN discard.fallback_of <> given.outbox THEN false
+          WHEN given.lsn IS NOT NULL THEN given.lsn < discard.lsn
+          -- The discard has deleted the flag of a fallback row that the relay had already read. A replay has a new flag.
+          ELSE NOT EXISTS (SELECT FROM outbox_home.outbox_fallback AS flag WHERE flag.outbox_table = given.outbox AND flag.id = given.id)
+        END);
   RETURN place_before;
 END
 $function$;

@@ -92,6 +92,7 @@ final class DelayPhase {
     long start = schedule.nanos();
     while (secondsSince(start) < WARM_UP_SECONDS || !hasCaughtUp()) {
       Ledger.require(secondsSince(start) < 300, "A healthy relay does not catch up");
+      worker.deleteOffsetOfOtherHistory(); // a restore that undid no event has not needed it yet
       round();
     }
   }

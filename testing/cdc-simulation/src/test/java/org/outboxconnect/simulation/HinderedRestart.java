@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * A brief refusal of Kafka fails the task, and its restart is impossible for a while. All events
- * have to arrive within 15 seconds after that.
+ * A brief refusal of Kafka fails the task, and its restart is impossible for a while. Delivery has
+ * to resume within 15 seconds after that, and has to drain the backlog at its usual rate.
  */
 final class HinderedRestart implements DelayPhase.Disruption {
 
@@ -20,6 +20,11 @@ final class HinderedRestart implements DelayPhase.Disruption {
     FAILED_STARTS_THEN_LOST_REQUESTS
   }
 
+  /** The simulated producer sends about 30 events a second. */
+  private static final long NANOS_PER_EVENT = TimeUnit.MILLISECONDS.toNanos(30);
+
+  private static final int MAX_BACKLOG = 150;
+
   private final Kind kind;
   private final int lastSecond;
   private final Schedule schedule;
@@ -29,7 +34,8 @@ final class HinderedRestart implements DelayPhase.Disruption {
   private int lostBefore;
   private int failedBefore;
   private boolean isOver;
-  private long excusedUntilNanos = Long.MAX_VALUE;
+  private long excusedUntilNanos;
+  private int firstWaiting = Integer.MAX_VALUE;
 
   HinderedRestart(
       Schedule schedule, MemoryBroker broker, MemoryWorker worker, String heartbeatTopic) {
@@ -74,7 +80,12 @@ final class HinderedRestart implements DelayPhase.Disruption {
 
   @Override
   public boolean excuses(Event event) {
-    return schedule.nanos() < excusedUntilNanos;
+    if (!isOver) {
+      return true;
+    }
+    firstWaiting = Math.min(firstWaiting, event.number());
+    long ahead = Math.min(event.number() - firstWaiting, MAX_BACKLOG);
+    return schedule.nanos() < excusedUntilNanos + ahead * NANOS_PER_EVENT;
   }
 
   @Override

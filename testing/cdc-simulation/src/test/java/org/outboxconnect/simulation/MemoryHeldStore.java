@@ -97,13 +97,7 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
         before.held.keySet().stream()
             .filter(each -> isSameEvent(before.held.get(each), row))
             .findFirst();
-    if (known.isEmpty()
-        && row.lsn() != 0
-        && before.discards.stream()
-            .anyMatch(
-                discard ->
-                    discard.id().toString().equals(row.id())
-                        && discard.covers(row.lsn(), row.table()))) {
+    if (known.isEmpty() && isDiscarded(row, before)) {
       return;
     } else if (known.isEmpty()) {
       after.held.put(
@@ -124,6 +118,16 @@ record MemoryHeldStore(MemoryStore store, String session) implements HeldStore {
       after.heldFallbackRows.put(
           row.id(), new Discard(endOfWal, UUID.fromString(row.id()), row.table()));
     }
+  }
+
+  private static boolean isDiscarded(NewRow row, Tables tables) {
+    return tables.discards.stream()
+        .filter(discard -> discard.id().toString().equals(row.id()))
+        .anyMatch(
+            discard ->
+                row.lsn() == 0
+                    ? discard.fallbackOf() != null && !tables.isFallbackRow(row.id())
+                    : discard.covers(row.lsn(), row.table()));
   }
 
   private static boolean isSameEvent(HeldRow held, NewRow row) {

@@ -285,6 +285,8 @@ abstract class StoreContractTest {
     assertThat(store.fallbackRows().flags(0).flags())
         .map(flag -> Event.numberOf(flag.id()))
         .containsExactly(2);
+    held.append(List.of(queued(1, 0, A), queued(2, 0, A))); // it had read both before the discard
+    assertThat(held.page(0)).extracting(HeldStore.Row::sequence).containsExactly(3L);
   }
 
   private static List<UUID> ids(int... numbers) {
