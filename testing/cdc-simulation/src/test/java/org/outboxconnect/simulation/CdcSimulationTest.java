@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
 class CdcSimulationTest {
@@ -25,6 +27,15 @@ class CdcSimulationTest {
         "%d seeds have delivered %d events, with %d duplicates%n", SEEDS, events, duplicates);
 
     assertThat(events).isGreaterThanOrEqualTo(SEEDS);
+  }
+
+  /**
+   * A discard during the reading of a fallback row, and a suspect at the head of the held events.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {564, 4315, 7009, 8121})
+  void should_pass_the_rare_seeds_that_have_found_a_fault(long seed) {
+    assertThat(new CdcSimulation(seed, Defect.NONE).run().deliveredEvents()).isPositive();
   }
 
   @Test

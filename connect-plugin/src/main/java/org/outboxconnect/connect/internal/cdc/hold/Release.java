@@ -46,6 +46,8 @@ final class Release {
   /** The unavailable topics whose first event this pass has marked. */
   private final Set<String> explainedTopics = new HashSet<>();
 
+  private boolean isFirstPass = true;
+  private boolean hasDeferred;
   private long cursor;
   private List<Sent> inFlight = List.of();
 
@@ -147,7 +149,9 @@ final class Release {
         id = event.id();
         topic = parking.triage.topicOf(event);
         if (!(decide(event, row) instanceof Decision.Hold again)) {
-          return Optional.of(new Sent(row.sequence(), change, topic));
+          return defers(event)
+              ? Optional.empty()
+              : Optional.of(new Sent(row.sequence(), change, topic));
         }
         hold = again;
       } catch (RuntimeException e) {
@@ -161,6 +165,16 @@ final class Release {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
     }
     return Optional.empty();
+  }
+
+  /**
+   * Whether the session's first pass leaves an event to a second one, because it has failed an
+   * earlier task. The events behind it can then show that the fault is that event's own.
+   */
+  private boolean defers(Triage.Event event) {
+    boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
+    hasDeferred |= defers;
+    return defers;
   }
 
   /**
@@ -205,6 +219,11 @@ final class Release {
     if (pass == Pass.AT_LAST_PAGE) {
       pass = Pass.NONE;
       table.loadAggregates();
+      isFirstPass = false;
+      if (hasDeferred) {
+        hasDeferred = false;
+        startPass();
+      }
     }
   }
 
