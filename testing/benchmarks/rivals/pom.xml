@@ -111,6 +111,25 @@
               <outputFile>${project.build.directory}/run.classpath</outputFile>
             </configuration>
           </execution>
+          <execution>
+            <!-- The Parallel Consumer is built for Kafka 3, and applies nothing with the client of 4.4. -->
+            <id>kafka-3</id>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <phase>compile</phase>
+            <configuration>
+              <outputDirectory>${project.build.directory}/kafka-3</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.apache.kafka</groupId>
+                  <artifactId>kafka-clients</artifactId>
+                  <version>3.9.1</version>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

@@ -92,8 +92,6 @@ public final class ParallelConsumerProcess {
                     new KafkaConsumer<>(kafka, new StringDeserializer(), new StringDeserializer()))
                 .ordering(ParallelConsumerOptions.ProcessingOrder.KEY)
                 .maxConcurrency(threads)
-                // That check reads private fields of Kafka 3's consumer.
-                .ignoreReflectiveAccessExceptionsForAutoCommitDisabledCheck(true)
                 .build());
     AtomicLong begin = new AtomicLong();
     CountDownLatch left = new CountDownLatch(events);
@@ -113,7 +111,7 @@ public final class ParallelConsumerProcess {
           apply(pool, group, context.getSingleConsumerRecord());
           left.countDown();
         });
-    if (!left.await(10, TimeUnit.MINUTES)) {
+    if (!left.await(2, TimeUnit.MINUTES)) {
       System.err.println("The Parallel Consumer has not finished");
       System.exit(1);
     }

@@ -8,18 +8,29 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.outboxconnect.bench.embedded.RivalJvm;
 import org.outboxconnect.stack.process.JavaCommand;
 
 /** The process of Confluent's Parallel Consumer. It stays warm between runs, and idle. */
 final class ParallelConsumerJvm implements AutoCloseable {
 
+  private static final String KAFKA_3 =
+      "testing/benchmarks/rivals/target/kafka-3/kafka-clients.jar";
+
   private final Process process;
   private final PrintStream commands;
   private final BufferedReader replies;
 
   ParallelConsumerJvm(Path root, InboxServers servers) throws IOException, InterruptedException {
-    String classPath = String.join(File.pathSeparator, RivalJvm.build(root));
+    String classPath =
+        RivalJvm.build(root).stream()
+            .map(
+                jar ->
+                    jar.contains("kafka-clients")
+                        ? root.resolve(KAFKA_3).toAbsolutePath().toString()
+                        : jar)
+            .collect(Collectors.joining(File.pathSeparator));
     List<String> command =
         JavaCommand.of(classPath, "org.outboxconnect.rivals.ParallelConsumerProcess")
             .fullSpeed(true)
