@@ -139,6 +139,19 @@ BEGIN
     AND ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = oid)
         @> '{event_id, aggregate_type, aggregate_id, reason, attempts, first_at, last_at, state}';
 
+  -- Without the grant option, GRANT only warns, and a later statement would fail with a misleading error.
+  FOREACH name IN ARRAY '{USAGE, CREATE}'::text[] LOOP
+    IF NOT has_schema_privilege(outbox_schema, name || ' WITH GRANT OPTION') AND EXISTS (
+      SELECT FROM unnest(CASE name WHEN 'CREATE' THEN new_roles[1:1] ELSE new_roles END) AS wanted
+      WHERE NOT has_schema_privilege(CASE WHEN to_regrole(wanted) IS NULL THEN 'public' ELSE wanted END::name, outbox_schema, name))
+    THEN
+      RAISE EXCEPTION USING
+        ERRCODE = 'insufficient_privilege',
+        MESSAGE = format('Role %I cannot pass %s on schema %s to the outbox roles. Nothing was changed.', current_user, name, outbox_schema),
+        HINT = format('Have the owner of the schema run: GRANT USAGE, CREATE ON SCHEMA %s TO %I WITH GRANT OPTION', outbox_schema, current_user);
+    END IF;
+  END LOOP;
+
   FOR i IN 1 .. cardinality(new_roles) LOOP
     IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = new_roles[i]) THEN
       BEGIN

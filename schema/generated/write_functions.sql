@@ -43,7 +43,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -63,7 +63,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -78,7 +78,8 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
@@ -197,7 +198,8 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
         RETURN id;
@@ -328,7 +330,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -348,7 +350,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -463,7 +465,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -483,7 +485,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -634,7 +636,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -654,7 +656,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -669,7 +671,8 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
@@ -778,7 +781,8 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
         RETURN id;
@@ -881,7 +885,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -901,7 +905,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -916,7 +920,8 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = moment) IS NOT TRUE THEN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
          OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
@@ -1014,7 +1019,8 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = moment) IS NOT TRUE THEN
-      IF public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
          OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
@@ -1103,7 +1109,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -1123,7 +1129,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -1215,7 +1221,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -1235,7 +1241,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -1325,7 +1331,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -1345,7 +1351,7 @@ BEGIN
     END LOOP;
   END; END IF;
 
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR strpos(headers::text, chr(92) || 'u00') > 0 THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',

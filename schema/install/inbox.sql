@@ -34,7 +34,8 @@ CREATE TABLE inbox (
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
-);
+-- Truncation takes an exclusive lock, for which a standby cancels queries.
+) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
 -- This is a B-tree index, because the cheaper BRIN reads the whole table again once freed pages have been reused.
 CREATE INDEX inbox_received_at ON inbox (received_at);
@@ -58,7 +59,9 @@ CREATE TABLE inbox_progress (
   CONSTRAINT inbox_progress_pkey PRIMARY KEY (consumer, topic, partition),
   CONSTRAINT inbox_progress_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT inbox_progress_finished_is_started CHECK (finished_to <= started_to)
-) WITH (fillfactor = 50); -- each row is updated twice a batch: on its page, without the index
+) WITH (
+  fillfactor = 50, -- each row is updated twice a batch: on its page, without the index
+  vacuum_truncate = off, toast.vacuum_truncate = off);
 
 COMMENT ON TABLE inbox_progress IS
   'The last batch that InboxConsumer started in each partition. While finished_to is below started_to, the batch is in flight or the process crashed during it.';
@@ -78,7 +81,7 @@ CREATE TABLE inbox_attempt (
   CONSTRAINT inbox_attempt_pkey PRIMARY KEY (consumer, topic, partition, record_offset),
   CONSTRAINT inbox_attempt_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT inbox_attempt_at_least_one CHECK (attempts >= 1)
-);
+) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
 COMMENT ON TABLE inbox_attempt IS
   'Records that are retried individually because their batch failed. A row is deleted when its record is applied or dead-lettered.';
@@ -204,7 +207,7 @@ BEGIN
   LOOP
     part := format('%s.%I', home, to_char(day, '"inbox_p"YYYYMMDD'));
     BEGIN
-      EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS)', part);
+      EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS) WITH (vacuum_truncate = off, toast.vacuum_truncate = off)', part);
       -- pg_dump reads each partition directly. That would bypass row-level security.
       FOR reader IN
         SELECT DISTINCT grantee FROM pg_class, aclexplode(relacl)
@@ -393,7 +396,7 @@ CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 9 -- of Outbox Connect
+  SELECT 10 -- of Outbox Connect
   -- V8 removes a leftover of this function only if it has the text "SELECT 8 -- of Outbox Connect".
 $function$;
 

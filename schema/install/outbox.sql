@@ -855,7 +855,8 @@ COMMENT ON FUNCTION outbox_create_overload(regclass, text, text, text, text, tex
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges.
+-- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges. One that would not change
+-- is left alone, because an event trigger may refuse DDL to the relay that calls this.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void
@@ -902,6 +903,15 @@ BEGIN
     result := element_type::text || '[]';
     body := outbox_home.outbox_template_array_form(entry, parts, statements);
     purpose := 'Writes events in array order. ' || purpose;
+  END IF;
+
+  IF EXISTS (
+    SELECT FROM pg_proc
+    WHERE oid = to_regprocedure(signature) AND prosrc = made_here || body AND prosecdef AND provolatile = 'v'
+      AND proconfig = ARRAY['search_path=pg_catalog, pg_temp']
+        || ARRAY(SELECT setting[1] || '=' || setting[2] FROM regexp_matches(settings, 'SET ([a-z_]+) = ([a-z_]+)', 'g') AS setting))
+  THEN
+    RETURN;
   END IF;
 
   is_new := to_regprocedure(signature) IS NULL;
@@ -1069,6 +1079,7 @@ DECLARE
     WHERE class.oid = outbox AND oidvectortypes(proargtypes) = 'text, text, text, jsonb, jsonb, uuid');
   plain_name CONSTANT text := wrapped.proname || suffix;
   name text;
+  body text;
   is_ours boolean;
   grantee text;
 BEGIN
@@ -1084,12 +1095,16 @@ BEGIN
     RETURN;
   END IF;
 
+  body := format(E'%s\nBEGIN\n  RETURN %s.%I(aggregate_type, aggregate_id, event_type,\n    %s, id);\nEND\n',
+                 made_here, wrapped.pronamespace::regnamespace, wrapped.proname, arguments);
+  IF EXISTS (SELECT FROM pg_proc WHERE pronamespace = wrapped.pronamespace AND proname = plain_name AND prosrc = body) THEN
+    RETURN; -- as in outbox_create_writer
+  END IF;
+
   EXECUTE format(
     'CREATE OR REPLACE FUNCTION %s(aggregate_type text, aggregate_id text, event_type text, %s) RETURNS %s
      LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS %L',
-    name, parameters, wrapped.prorettype::regtype,
-    format(E'%s\nBEGIN\n  RETURN %s.%I(aggregate_type, aggregate_id, event_type,\n    %s, id);\nEND\n',
-           made_here, wrapped.pronamespace::regnamespace, wrapped.proname, arguments));
+    name, parameters, wrapped.prorettype::regtype, body);
   IF is_ours IS NULL THEN
     EXECUTE format('COMMENT ON FUNCTION %s IS %L', name, format('%s Otherwise it is the same as %s.', purpose, wrapped.proname));
     EXECUTE format('ALTER FUNCTION %s OWNER TO %s', name, wrapped.proowner::regrole);
@@ -1373,6 +1388,9 @@ DECLARE
   check_size text := '';
   refuse_binary text := '';
 BEGIN
+  -- Searching the text is cheaper than parsing it, but JSON can spell any character of a name as an escape.
+  parts := parts || jsonb_build_object('has_escape', $sql$strpos(headers::text, chr(92) || 'u00') > 0$sql$);
+
   -- The default constraint would allow such a row the size of Base64.
   IF EXISTS (SELECT FROM outbox_home.outbox_rules(entry.outbox_table) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s') THEN
     check_size := outbox_home.outbox_fill($template$
@@ -1383,7 +1401,7 @@ BEGIN
 
   IF NOT outbox_home.outbox_accepts_binary(entry) THEN
     refuse_binary := outbox_home.outbox_fill($template$
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR {{has_escape}} THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -1425,7 +1443,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR {{has_escape}} THEN DECLARE
     members jsonb;
     topic text;
   BEGIN
@@ -1769,7 +1787,8 @@ BEGIN
   FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
 
   check_slots := outbox_home.outbox_fill($template$
-      IF {{a_slot_fails}} THEN
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR {{a_slot_fails}} THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         {{write_fallback}}
         RETURN {{id_result}};
@@ -5837,12 +5856,16 @@ BEGIN
     -- A writer keeps the answer for a second.
     CONTINUE WHEN NOT outbox_home.outbox_has_future_times(state)
       AND (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
-    CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
-    -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
-    CONTINUE WHEN EXISTS (
-      SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
-      WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
-        THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    BEGIN
+      CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
+      -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
+      CONTINUE WHEN EXISTS (
+        SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
+        WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
+          THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    EXCEPTION WHEN insufficient_privilege THEN
+      NULL; -- a needless copy is safe, and a failed write is not
+    END;
     RETURN true;
   END LOOP;
   RETURN false;
@@ -5923,14 +5946,21 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 CREATE FUNCTION outbox_open_transactions() RETURNS text[]
-LANGUAGE sql
+LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT ARRAY(
+BEGIN
+  RETURN ARRAY(
     SELECT backend_xid::text FROM pg_stat_activity
     WHERE datname = current_database() AND backend_xid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
     UNION ALL
-    SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database())
+    SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database());
+EXCEPTION WHEN insufficient_privilege THEN
+  -- The safe answer includes the transactions of other databases.
+  RETURN ARRAY(
+    SELECT transactionid::text FROM pg_locks
+    WHERE locktype = 'transactionid' AND mode = 'ExclusiveLock' AND granted AND pid IS DISTINCT FROM pg_backend_pid());
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_open_transactions() IS
@@ -7270,6 +7300,7 @@ AS $function$
     ('function', 'outbox_await_slot', 'text'),
     ('function', 'outbox_await_transactions', 'text'),
     ('function', 'outbox_await_writers', 'regclass[]'),
+    ('function', 'outbox_awaits_connector', 'text'),
     ('function', 'outbox_baseline', 'regclass, name, name, integer'),
     ('function', 'outbox_beat', 'text, timestamp with time zone'),
     ('function', 'outbox_begin_repair', 'text'),
@@ -7403,6 +7434,7 @@ AS $function$
     ('function', 'outbox_is_published', 'regclass, text'),
     ('function', 'outbox_is_replaying', 'regclass, bigint'),
     ('function', 'outbox_is_replaying_day', 'regclass, timestamp with time zone, timestamp with time zone'),
+    ('function', 'outbox_keep_pages', 'regclass'),
     ('function', 'outbox_last_position', 'regclass'),
     ('function', 'outbox_last_restored_position', 'regclass'),
     ('function', 'outbox_list_adopted', 'outbox_adoptions, text, text[]'),
@@ -7585,7 +7617,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 30 -- of Outbox Connect
+  SELECT 31 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';
@@ -7601,6 +7633,37 @@ $function$;
 
 COMMENT ON FUNCTION outbox_is_owned(regclass) IS
   'Private: whether the current role has the privileges of the table''s owner.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
+-- an exclusive lock, for which a standby cancels queries such as those of pg_dump. An explicit setting stays.
+--
+-- The lock that this function takes blocks neither readers nor writers. Its timeout lets an autovacuum yield.
+CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  command text;
+BEGIN
+  FOR command IN
+    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option || ' = off', ', '))
+    FROM pg_class AS class,
+      LATERAL (VALUES (class.oid, 'vacuum_truncate'), (class.reltoastrelid, 'toast.vacuum_truncate')) AS part (relation, option)
+      JOIN pg_class AS stored ON stored.oid = part.relation
+    WHERE class.oid IN (SELECT kept UNION SELECT outbox_home.outbox_parked_table(kept) UNION SELECT relid FROM pg_partition_tree(kept))
+      AND class.relkind = 'r' AND pg_has_role(class.relowner, 'USAGE')
+      AND NOT EXISTS (SELECT FROM pg_options_to_table(stored.reloptions) WHERE option_name = 'vacuum_truncate')
+    GROUP BY class.oid ORDER BY class.oid
+  LOOP
+    EXECUTE command;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_keep_pages(regclass) IS 'Private: sets vacuum_truncate = off, unless the table has that option.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7902,6 +7965,7 @@ BEGIN
     -- No INCLUDING IDENTITY: positions come from the parent.
     EXECUTE format('CREATE TABLE %s (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING COMPRESSION)', partition_name, outbox);
     PERFORM outbox_home.outbox_allow_dump(partition_name::regclass);
+    PERFORM outbox_home.outbox_keep_pages(partition_name::regclass);
     EXECUTE format('ALTER TABLE %s OWNER TO %s', partition_name, outbox_owner);
     EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
     made := made + 1;
@@ -8293,6 +8357,7 @@ BEGIN
       'retrying, parked (the relay has stopped retrying) or released (an operator has requested a retry).';
     $sql$, name);
   PERFORM outbox_allow_dump(name::regclass);
+  PERFORM outbox_keep_pages(name::regclass);
   EXECUTE pg_catalog.format('ALTER TABLE %s OWNER TO %s', name, owner);
   RETURN name::regclass;
 END
@@ -8705,6 +8770,21 @@ COMMENT ON FUNCTION outbox_await_transactions(text) IS 'Private: part of the fil
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+CREATE FUNCTION outbox_awaits_connector(slot text) RETURNS boolean
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT EXISTS (SELECT FROM outbox_home.outbox_copying WHERE slot_name = slot AND relay_cluster IS NOT NULL)
+    AND (SELECT bool_and(shard.relay = 'cdc' AND entry.retired_after IS NULL)
+         FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_registry AS entry USING (outbox_table)
+         WHERE shard.slot_name = slot) IS TRUE
+$function$;
+
+COMMENT ON FUNCTION outbox_awaits_connector(text) IS
+  'Private: whether OutboxCdcSource has read a slot of this name, and is still the relay of its outboxes.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
 -- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
@@ -8912,16 +8992,27 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
+  reason CONSTANT text := 'slot "%s" was dropped or invalidated, with any events that it had not delivered';
   gone text;
   was_known boolean := false;
 BEGIN
+  -- An earlier call has removed the record of the slot. Since then, a new slot may have been created, trusted by writers
+  -- and lost, all before outbox_slot_made. Nothing would show that, so the gap extends to the present.
+  PERFORM outbox_home.outbox_record_gap(slot_name, format(reason, slot_name), true)
+  FROM outbox_home.outbox_copying AS state
+  WHERE slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
+    AND outbox_home.outbox_awaits_connector(state.slot_name)
+    AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = state.slot_name)
+    AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = state.slot_name AND s.wal_status <> 'lost');
+  was_known := FOUND; -- the caller has to commit before it creates a slot
+
   FOR gone IN
     DELETE FROM outbox_home.outbox_slots AS known
     WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
       AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
     RETURNING known.slot_name
   LOOP
-    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
+    PERFORM outbox_home.outbox_record_gap(gone, format(reason, gone), true);
     was_known := true;
   END LOOP;
   DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_note_slot_gone.shards;
@@ -9621,6 +9712,11 @@ BEGIN
   -- The copies of transactions that were open while the slot was missing.
   PERFORM outbox_home.outbox_restore_copies(made, NULL::integer)
   FROM generate_series(0, shards - 1) AS shard, outbox_home.outbox_shard_name(slot::text, shards, shard) AS made WHERE outbox_home.outbox_has_copies(made);
+  -- Records where a replacement begins, so that its connector notices if it is recreated or advanced in the meantime.
+  UPDATE outbox_home.outbox_slots AS known SET relay_lsn = s.confirmed_flush_lsn
+  FROM generate_series(0, shards - 1) AS shard JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
+  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND NOT only_without_marks
+    AND outbox_home.outbox_awaits_connector(known.slot_name);
 
   FOR outbox IN
     SELECT class.oid
@@ -11324,6 +11420,14 @@ INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) 
 SELECT outbox_regenerate('outbox'::regclass);
 SELECT outbox_create_polling('outbox'::regclass);
 SELECT outbox_merge_constraints();
+
+-- Vacuum must not truncate the tables whose rows are deleted or replaced in normal operation. outbox_fallback and
+-- outbox_held have to shrink, because queries skip them when they have no pages.
+SELECT outbox_keep_pages('outbox'::regclass);
+SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
+  'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',
+  'outbox_slots', 'outbox_reads', 'outbox_marks', 'outbox_relay_topics', 'outbox_spills']) AS kept;
+
 SELECT outbox_align_owners();
 $source$, 'outbox_home', home);
 

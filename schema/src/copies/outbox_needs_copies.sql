@@ -10,12 +10,16 @@ BEGIN
     -- A writer keeps the answer for a second.
     CONTINUE WHEN NOT outbox_home.outbox_has_future_times(state)
       AND (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
-    CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
-    -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
-    CONTINUE WHEN EXISTS (
-      SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
-      WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
-        THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    BEGIN
+      CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
+      -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
+      CONTINUE WHEN EXISTS (
+        SELECT FROM pg_replication_slots AS s JOIN outbox_home.outbox_slots AS known ON known.slot_name = s.slot_name
+        WHERE s.slot_name = state.slot_name AND CASE WHEN s.active AND (s.confirmed_flush_lsn <= known.relay_lsn) IS NOT TRUE
+          THEN EXISTS (SELECT FROM pg_stat_activity WHERE pid = s.active_pid AND application_name ~ '^Debezium') END);
+    EXCEPTION WHEN insufficient_privilege THEN
+      NULL; -- a needless copy is safe, and a failed write is not
+    END;
     RETURN true;
   END LOOP;
   RETURN false;

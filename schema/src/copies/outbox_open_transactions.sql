@@ -1,12 +1,19 @@
 CREATE FUNCTION outbox_open_transactions() RETURNS text[]
-LANGUAGE sql
+LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT ARRAY(
+BEGIN
+  RETURN ARRAY(
     SELECT backend_xid::text FROM pg_stat_activity
     WHERE datname = current_database() AND backend_xid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
     UNION ALL
-    SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database())
+    SELECT transaction::text FROM pg_prepared_xacts WHERE database = current_database());
+EXCEPTION WHEN insufficient_privilege THEN
+  -- The safe answer includes the transactions of other databases.
+  RETURN ARRAY(
+    SELECT transactionid::text FROM pg_locks
+    WHERE locktype = 'transactionid' AND mode = 'ExclusiveLock' AND granted AND pid IS DISTINCT FROM pg_backend_pid());
+END
 $function$;
 
 COMMENT ON FUNCTION outbox_open_transactions() IS

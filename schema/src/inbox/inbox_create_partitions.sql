@@ -35,7 +35,7 @@ BEGIN
   LOOP
     part := format('%s.%I', home, to_char(day, '"inbox_p"YYYYMMDD'));
     BEGIN
-      EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS)', part);
+      EXECUTE format('CREATE TABLE %s (LIKE inbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS) WITH (vacuum_truncate = off, toast.vacuum_truncate = off)', part);
       -- pg_dump reads each partition directly. That would bypass row-level security.
       FOR reader IN
         SELECT DISTINCT grantee FROM pg_class, aclexplode(relacl)

@@ -58,6 +58,7 @@ BEGIN
     -- No INCLUDING IDENTITY: positions come from the parent.
     EXECUTE format('CREATE TABLE %s (LIKE %s INCLUDING CONSTRAINTS INCLUDING DEFAULTS INCLUDING STORAGE INCLUDING COMPRESSION)', partition_name, outbox);
     PERFORM outbox_home.outbox_allow_dump(partition_name::regclass);
+    PERFORM outbox_home.outbox_keep_pages(partition_name::regclass);
     EXECUTE format('ALTER TABLE %s OWNER TO %s', partition_name, outbox_owner);
     EXECUTE format('ALTER TABLE %s ATTACH PARTITION %s FOR VALUES FROM (%L) TO (%L)', outbox, partition_name, lower(gap), upper(gap));
     made := made + 1;

@@ -53,6 +53,7 @@ BEGIN
       'retrying, parked (the relay has stopped retrying) or released (an operator has requested a retry).';
     $sql$, name);
   PERFORM outbox_allow_dump(name::regclass);
+  PERFORM outbox_keep_pages(name::regclass);
   EXECUTE pg_catalog.format('ALTER TABLE %s OWNER TO %s', name, owner);
   RETURN name::regclass;
 END

@@ -3,16 +3,27 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 DECLARE
+  reason CONSTANT text := 'slot "%s" was dropped or invalidated, with any events that it had not delivered';
   gone text;
   was_known boolean := false;
 BEGIN
+  -- An earlier call has removed the record of the slot. Since then, a new slot may have been created, trusted by writers
+  -- and lost, all before outbox_slot_made. Nothing would show that, so the gap extends to the present.
+  PERFORM outbox_home.outbox_record_gap(slot_name, format(reason, slot_name), true)
+  FROM outbox_home.outbox_copying AS state
+  WHERE slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
+    AND outbox_home.outbox_awaits_connector(state.slot_name)
+    AND NOT EXISTS (SELECT FROM outbox_home.outbox_slots AS known WHERE known.slot_name = state.slot_name)
+    AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = state.slot_name AND s.wal_status <> 'lost');
+  was_known := FOUND; -- the caller has to commit before it creates a slot
+
   FOR gone IN
     DELETE FROM outbox_home.outbox_slots AS known
     WHERE known.slot_name IN (SELECT outbox_home.outbox_shard_name(slot::text, shards, shard) FROM generate_series(0, shards - 1) AS shard)
       AND NOT EXISTS (SELECT FROM pg_replication_slots AS s WHERE s.slot_name = known.slot_name AND s.wal_status <> 'lost')
     RETURNING known.slot_name
   LOOP
-    PERFORM outbox_home.outbox_record_gap(gone, format('slot "%s" was dropped or invalidated, with any events that it had not delivered', gone), true);
+    PERFORM outbox_home.outbox_record_gap(gone, format(reason, gone), true);
     was_known := true;
   END LOOP;
   DELETE FROM outbox_home.outbox_marks AS mark WHERE mark.slot_name = slot AND mark.shards = outbox_note_slot_gone.shards;

@@ -1,4 +1,5 @@
--- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges.
+-- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges. One that would not change
+-- is left alone, because an event trigger may refuse DDL to the relay that calls this.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void
@@ -45,6 +46,15 @@ BEGIN
     result := element_type::text || '[]';
     body := outbox_home.outbox_template_array_form(entry, parts, statements);
     purpose := 'Writes events in array order. ' || purpose;
+  END IF;
+
+  IF EXISTS (
+    SELECT FROM pg_proc
+    WHERE oid = to_regprocedure(signature) AND prosrc = made_here || body AND prosecdef AND provolatile = 'v'
+      AND proconfig = ARRAY['search_path=pg_catalog, pg_temp']
+        || ARRAY(SELECT setting[1] || '=' || setting[2] FROM regexp_matches(settings, 'SET ([a-z_]+) = ([a-z_]+)', 'g') AS setting))
+  THEN
+    RETURN;
   END IF;
 
   is_new := to_regprocedure(signature) IS NULL;

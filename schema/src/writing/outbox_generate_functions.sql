@@ -108,6 +108,7 @@ DECLARE
     WHERE class.oid = outbox AND oidvectortypes(proargtypes) = 'text, text, text, jsonb, jsonb, uuid');
   plain_name CONSTANT text := wrapped.proname || suffix;
   name text;
+  body text;
   is_ours boolean;
   grantee text;
 BEGIN
@@ -123,12 +124,16 @@ BEGIN
     RETURN;
   END IF;
 
+  body := format(E'%s\nBEGIN\n  RETURN %s.%I(aggregate_type, aggregate_id, event_type,\n    %s, id);\nEND\n',
+                 made_here, wrapped.pronamespace::regnamespace, wrapped.proname, arguments);
+  IF EXISTS (SELECT FROM pg_proc WHERE pronamespace = wrapped.pronamespace AND proname = plain_name AND prosrc = body) THEN
+    RETURN; -- as in outbox_create_writer
+  END IF;
+
   EXECUTE format(
     'CREATE OR REPLACE FUNCTION %s(aggregate_type text, aggregate_id text, event_type text, %s) RETURNS %s
      LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS %L',
-    name, parameters, wrapped.prorettype::regtype,
-    format(E'%s\nBEGIN\n  RETURN %s.%I(aggregate_type, aggregate_id, event_type,\n    %s, id);\nEND\n',
-           made_here, wrapped.pronamespace::regnamespace, wrapped.proname, arguments));
+    name, parameters, wrapped.prorettype::regtype, body);
   IF is_ours IS NULL THEN
     EXECUTE format('COMMENT ON FUNCTION %s IS %L', name, format('%s Otherwise it is the same as %s.', purpose, wrapped.proname));
     EXECUTE format('ALTER FUNCTION %s OWNER TO %s', name, wrapped.proowner::regrole);

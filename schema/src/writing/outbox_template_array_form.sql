@@ -10,6 +10,9 @@ DECLARE
   check_size text := '';
   refuse_binary text := '';
 BEGIN
+  -- Searching the text is cheaper than parsing it, but JSON can spell any character of a name as an escape.
+  parts := parts || jsonb_build_object('has_escape', $sql$strpos(headers::text, chr(92) || 'u00') > 0$sql$);
+
   -- The default constraint would allow such a row the size of Base64.
   IF EXISTS (SELECT FROM outbox_home.outbox_rules(entry.outbox_table) WHERE condition ~ 'THEN 1200002\s+ELSE 900000\s') THEN
     check_size := outbox_home.outbox_fill($template$
@@ -20,7 +23,7 @@ BEGIN
 
   IF NOT outbox_home.outbox_accepts_binary(entry) THEN
     refuse_binary := outbox_home.outbox_fill($template$
-  IF strpos(headers::text, '__connect.outbox.payload') > 0 THEN
+  IF strpos(headers::text, '__connect.outbox.payload') > 0 OR {{has_escape}} THEN
     IF EXISTS (SELECT FROM unnest(headers) AS given (members) WHERE members::jsonb ? '__connect.outbox.payload') THEN
       RAISE EXCEPTION USING
         ERRCODE = 'feature_not_supported',
@@ -62,7 +65,7 @@ BEGIN
   END IF;
 
   -- This header only says which topic to check, and is not stored.
-  IF strpos(headers::text, '__connect.outbox.topic') > 0 THEN DECLARE
+  IF strpos(headers::text, '__connect.outbox.topic') > 0 OR {{has_escape}} THEN DECLARE
     members jsonb;
     topic text;
   BEGIN

@@ -26,7 +26,8 @@ BEGIN
   FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
 
   check_slots := outbox_home.outbox_fill($template$
-      IF {{a_slot_fails}} THEN
+      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
+         OR {{a_slot_fails}} THEN
         -- No relay would find the event in the WAL, so it stays in the table.
         {{write_fallback}}
         RETURN {{id_result}};

@@ -5,6 +5,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.outboxconnect.stack.postgres.PostgresServer;
 
 /** An empty database of its own for one test. Roles and the name of the slot are the server's. */
@@ -48,6 +49,10 @@ final class TestDatabase implements AutoCloseable {
 
   String name() {
     return name;
+  }
+
+  DataSource dataSource() {
+    return server.dataSource(name);
   }
 
   /** A new superuser connection in autocommit. */

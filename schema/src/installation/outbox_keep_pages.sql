@@ -1,0 +1,28 @@
+-- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
+-- an exclusive lock, for which a standby cancels queries such as those of pg_dump. An explicit setting stays.
+--
+-- The lock that this function takes blocks neither readers nor writers. Its timeout lets an autovacuum yield.
+CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET lock_timeout = '3s'
+AS $function$
+DECLARE
+  command text;
+BEGIN
+  FOR command IN
+    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option || ' = off', ', '))
+    FROM pg_class AS class,
+      LATERAL (VALUES (class.oid, 'vacuum_truncate'), (class.reltoastrelid, 'toast.vacuum_truncate')) AS part (relation, option)
+      JOIN pg_class AS stored ON stored.oid = part.relation
+    WHERE class.oid IN (SELECT kept UNION SELECT outbox_home.outbox_parked_table(kept) UNION SELECT relid FROM pg_partition_tree(kept))
+      AND class.relkind = 'r' AND pg_has_role(class.relowner, 'USAGE')
+      AND NOT EXISTS (SELECT FROM pg_options_to_table(stored.reloptions) WHERE option_name = 'vacuum_truncate')
+    GROUP BY class.oid ORDER BY class.oid
+  LOOP
+    EXECUTE command;
+  END LOOP;
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_keep_pages(regclass) IS 'Private: sets vacuum_truncate = off, unless the table has that option.';
