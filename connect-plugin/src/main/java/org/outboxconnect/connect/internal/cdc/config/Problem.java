@@ -2,11 +2,13 @@ package org.outboxconnect.connect.internal.cdc.config;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.JdbcDriver;
 import org.outboxconnect.contract.internal.postgresql.Installations;
+import org.outboxconnect.postgresql.internal.Restrictions;
 
 /**
  * Something that prevents streaming until an operator acts.
@@ -40,7 +42,15 @@ public record Problem(String key, String cause, String remedy) {
       }
     }
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
-    if (failure instanceof JdbcDriver.RejectedToken) {
+    Optional<String> remedy = Restrictions.remedy(failure);
+    if (remedy.isPresent()) {
+      // The server's context repeats a whole function, which would bury the message.
+      String message = String.valueOf(failure.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
+      return new Problem(
+          CdcConfig.USER,
+          "%s (SQLSTATE %s)".formatted(message.replaceAll("\\s+", " "), state),
+          remedy.get());
+    } else if (failure instanceof JdbcDriver.RejectedToken) {
       return new Problem(
           "database.user", cause, "check that the workers' identity may log in as this role");
     } else if (state.matches("28.*|08004")

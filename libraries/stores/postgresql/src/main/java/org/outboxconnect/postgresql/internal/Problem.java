@@ -1,6 +1,7 @@
 package org.outboxconnect.postgresql.internal;
 
 import java.sql.SQLException;
+import java.util.Optional;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
@@ -26,6 +27,10 @@ public record Problem(String key, String text) {
     }
     String state = String.valueOf(failure.getSQLState());
     String text = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
+    Optional<String> remedy = Restrictions.remedy(failure);
+    if (remedy.isPresent()) {
+      return new Problem(TABLE, "%s [Hint: %s]".formatted(text, remedy.get()));
+    }
     return switch (state) {
       case "08P01" -> new Problem(HOST, text + POOLER);
       case "28P01" ->
