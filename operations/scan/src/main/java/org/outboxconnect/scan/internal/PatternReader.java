@@ -55,7 +55,7 @@ final class PatternReader {
           "\\b(\\w++)(?:: *| *:?= *(?:new +|await +)?| +\\*?(?=\\w+\\.))(?:\\w+\\.)?(?:New)?([A-Z]\\w*)");
 
   private static final Pattern IMPORT =
-      Pattern.compile("(?m)^\\s*(?:import|from|\\} from)\\b.*|\\brequire\\(.*");
+      Pattern.compile("(?m)^\\h*+(?:import|from|\\} from)\\b.*|\\brequire\\(.*");
   private static final Pattern WORD = Pattern.compile("[\\w-]+");
   private static final Pattern FIRST_TYPE = Pattern.compile("\\((?:\\w+: *)?([A-Z]\\w*)");
 

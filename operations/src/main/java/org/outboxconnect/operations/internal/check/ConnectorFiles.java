@@ -17,7 +17,7 @@ import org.outboxconnect.operations.internal.cli.TextFile;
 final class ConnectorFiles {
 
   private static final Pattern STRIMZI =
-      Pattern.compile("(?m)(^[\\s-]*|\")kind\"?\\s*:\\s*[\"']?KafkaConnector\\b");
+      Pattern.compile("(?m)(^[\\h-]*+|\")kind\"?\\s*:\\s*[\"']?KafkaConnector\\b");
   private static final Pattern CONNECTOR_KEY =
       Pattern.compile("connector\\.class|config|database\\.hostname|transforms");
 

@@ -9,6 +9,7 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
@@ -54,12 +55,14 @@ final class DatabaseChecks {
 
   private static final String WAITING = "Events are not delivered";
 
+  private final Context context;
   private final PostgresDatabase database;
   private final Report report;
   private final Set<String> watchedSlots = new HashSet<>();
 
-  DatabaseChecks(PostgresDatabase database, Report report) {
-    this.database = database;
+  DatabaseChecks(Context context, Report report) {
+    this.context = context;
+    this.database = context.database();
     this.report = report;
   }
 
@@ -70,7 +73,14 @@ final class DatabaseChecks {
       return List.of();
     }
     new PostgresAdmin(database).requireOneOwner();
+    HardeningChecks hardening = new HardeningChecks(database, report);
+    hardening.systemViews(); // first, because the other checks can fail for the same reason
     List<Outbox> outboxes = Registry.all(database);
+    if (database.locate("outbox_bookmarks").isPresent()) { // it came after the inventory
+      List<String> tables = outboxes.stream().map(Outbox::table).toList();
+      report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
+      report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
+    }
     String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {
       if (!database.holds("SELECT quote_ident(?) = ?", other, home)) {
@@ -172,7 +182,7 @@ final class DatabaseChecks {
         database.url().database(),
         String.join(", and ", reasons),
         WAITING,
-        LeftoverSlot.remedy(database).orElse("run `outboxctl install --connect URL`"));
+        LeftoverSlot.remedy(context).orElse("run `outboxctl install --connect URL`"));
   }
 
   private String remedy(Outbox outbox, String usual) throws SQLException {
@@ -180,7 +190,7 @@ final class DatabaseChecks {
     boolean mayBeNew =
         !outbox.hadSlot() && problem != null && problem.code().equals("slot_missing");
     Optional<String> afterReset =
-        outbox.usesSlot() ? Optional.empty() : LeftoverSlot.remedy(database);
+        outbox.usesSlot() ? Optional.empty() : LeftoverSlot.remedy(context);
     if (afterReset.isPresent()) {
       return afterReset.get();
     }

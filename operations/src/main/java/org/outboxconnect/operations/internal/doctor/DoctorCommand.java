@@ -108,7 +108,7 @@ public final class DoctorCommand extends Subcommand {
             "The database",
             context.hasDatabase(),
             "--url",
-            () -> outboxes.addAll(new DatabaseChecks(context.database(), report).run()));
+            () -> outboxes.addAll(new DatabaseChecks(context, report).run()));
     boolean connect = checkConnect(context, report, database);
     if (database) {
       report.attempt(

@@ -91,7 +91,7 @@ final class GrantChecks {
           "run `outboxctl install`, which ends that grant and prints how to keep it");
     }
     new StrayGrants(database, report, roles).run();
-    new AccessChecks(database, report, roles).run();
+    report.ifPermitted("Other logins' access", new AccessChecks(database, report, roles)::run);
     if (outboxes.stream().anyMatch(Outbox::messages)) {
       messages();
     }

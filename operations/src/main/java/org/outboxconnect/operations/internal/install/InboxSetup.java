@@ -3,9 +3,11 @@ package org.outboxconnect.operations.internal.install;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Plan;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 import picocli.CommandLine.Option;
@@ -37,7 +39,32 @@ final class InboxSetup {
             || !consumers.isEmpty()
             || outbox == null
             || Migrations.homes(context.database(), SchemaScripts.INBOX).contains(outbox.schema());
-    return wanted ? Migrations.find(context, SchemaScripts.INBOX) : null;
+    if (!wanted) {
+      return null;
+    }
+    Optional<String> besideOutbox = besideOutbox(context, outbox);
+    return besideOutbox.isPresent()
+        ? new Migrations(SchemaScripts.INBOX, besideOutbox.get(), 0)
+        : Migrations.find(context, SchemaScripts.INBOX);
+  }
+
+  /** The outbox's schema, if nothing else decides where a database's first inbox goes. */
+  private static Optional<String> besideOutbox(Context context, @Nullable Migrations outbox)
+      throws SQLException {
+    PostgresDatabase database = context.database();
+    if (context.schema().isPresent()
+        || !Migrations.homes(database, SchemaScripts.INBOX).isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<String> home =
+        outbox == null
+            ? Migrations.usualHome(database, SchemaScripts.OUTBOX)
+            : Optional.of(outbox.schema());
+    boolean isTaken =
+        home.isPresent()
+            && database.holds(
+                "SELECT to_regclass(format('%I.inbox', ?::text)) IS NOT NULL", home.get());
+    return isTaken ? Optional.empty() : home;
   }
 
   void plan(Plan plan, Migrations migrations) throws SQLException {

@@ -1,6 +1,7 @@
 package org.outboxconnect.operations.internal.install;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
@@ -132,6 +133,7 @@ public final class InstallCommand extends Subcommand {
     Migrations inboxes = inbox.find(context, outbox);
     Backups backups = new Backups(plan);
     if (inboxes != null) {
+      requireInboxPrivileges(context.database(), inboxes);
       inbox.plan(plan, inboxes);
       backups.planInbox(inboxes, inbox.consumers, union(writers, inserters, inbox.consumers));
       context.database().text("SELECT set_config('search_path', ?, false)", path);
@@ -255,6 +257,7 @@ public final class InstallCommand extends Subcommand {
     }
     Roles roles = setup.planTables(adoption, sharesRoles);
     requireAdmin(context, roles, "owner");
+    requireOutboxPrivileges(context.database(), setup, roles);
     if (!writers.isEmpty()) {
       requireAdmin(context, roles, "writer");
     }
@@ -292,8 +295,10 @@ public final class InstallCommand extends Subcommand {
       plan.warn(
           "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
     }
+    boolean isFirstRelay = deployment == null ? !hasLogin && !target.inUse() : creates;
+    boolean preparesStart = isFirstRelay && hasEventTriggers(context.database());
     if (deployment == null
-        ? adoption.isRequested() && !hasLogin && !target.inUse() && wouldCarryBytes(target)
+        ? (adoption.isRequested() || preparesStart) && isFirstRelay && wouldCarryBytes(target)
         : creates && deployment.carriesBytes()) {
       setup.planBinary();
     }
@@ -305,6 +310,9 @@ public final class InstallCommand extends Subcommand {
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
+    if (preparesStart && isNewForCdcSource(target)) {
+      setup.planCdcSource(wouldReadMessages(target));
+    }
     if (deployment != null) {
       deployment.plan(plan, migrations.schema());
       new Proof(control, target, deployment.connectors)
@@ -340,6 +348,34 @@ public final class InstallCommand extends Subcommand {
     }
   }
 
+  private void requireInboxPrivileges(PostgresDatabase database, Migrations inboxes)
+      throws SQLException {
+    if (printSql) {
+      return;
+    }
+    SchemaPrivileges privileges = new SchemaPrivileges(database, inboxes.schema());
+    if (inboxes.installed() == 0) {
+      privileges.requireCreate();
+    }
+    for (String consumer : inbox.consumers) {
+      privileges.requireGrant("USAGE", consumer);
+    }
+  }
+
+  private void requireOutboxPrivileges(PostgresDatabase database, OutboxSetup setup, Roles roles)
+      throws SQLException {
+    if (printSql) {
+      return;
+    }
+    SchemaPrivileges home = new SchemaPrivileges(database, setup.migrations.schema());
+    if (setup.migrations.installed() == 0) {
+      home.requireCreate();
+    }
+    home.requireFor(roles);
+    String ofTable = database.text("SELECT (parse_ident(?))[1]", setup.target.planned().table());
+    new SchemaPrivileges(database, requireNonNull(ofTable)).requireFor(roles);
+  }
+
   private void requireAdmin(Context context, Roles roles, String purpose) throws SQLException {
     if (!printSql) {
       roles.requireAdmin(context.database(), purpose);
@@ -352,6 +388,17 @@ public final class InstallCommand extends Subcommand {
    */
   private boolean wouldCarryBytes(Target target) {
     return render(target, Map.of()).stream().allMatch(each -> each.model().carriesBytes());
+  }
+
+  private boolean wouldReadMessages(Target target) {
+    return render(target, Map.of()).stream()
+        .allMatch(each -> each.model().transform("OutboxMessage").isPresent());
+  }
+
+  /** Whether an event trigger could refuse the DDL with which a relay registers. */
+  private static boolean hasEventTriggers(PostgresDatabase database) throws SQLException {
+    return database.holds(
+        "SELECT true FROM pg_event_trigger WHERE evtenabled <> 'D' AND starts_with(evtevent, 'ddl_command') AND (evttags IS NULL OR evttags && '{CREATE FUNCTION, COMMENT}')");
   }
 
   private List<Rendered> render(Target target, Map<String, String> defaults) {

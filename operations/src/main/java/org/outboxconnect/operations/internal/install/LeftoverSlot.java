@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
@@ -55,19 +57,24 @@ public final class LeftoverSlot {
    * Returns a hint on how to take over the leftover slots, if the database has those of exactly one
    * outbox.
    */
-  public static Optional<String> remedy(PostgresDatabase database) throws SQLException {
+  public static Optional<String> remedy(Context context) throws SQLException {
+    PostgresDatabase database = context.database();
     List<Outbox> found = slots(database).stream().map(LeftoverSlot::outboxOf).distinct().toList();
     return found.size() == 1 && fits(database, found.get(0))
-        ? Optional.of(remedy(found.get(0)))
+        ? Optional.of(remedy(context, found.get(0)))
         : Optional.empty();
   }
 
-  static String remedy(Outbox outbox) {
-    return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install --connect URL --slot %1$s --publication %2$s%3$s`"
+  static String remedy(Context context, Outbox outbox) throws SQLException {
+    // Only its connector shows whose a slot is that something reads.
+    boolean needsConnect =
+        context.hasConnect() || !outbox.slots(context.database(), "active").isEmpty();
+    return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install%4$s --slot %1$s --publication %2$s%3$s`"
         .formatted(
             outbox.slot(),
             outbox.publication(),
-            outbox.shards() > 1 ? " --shards " + outbox.shards() : "");
+            outbox.shards() > 1 ? " --shards " + outbox.shards() : "",
+            needsConnect ? " --connect URL" : "");
   }
 
   private static List<String> slots(PostgresDatabase database) throws SQLException {
@@ -93,6 +100,9 @@ public final class LeftoverSlot {
           database.holds(
               "SELECT has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') FROM pg_class WHERE relnamespace = ?::regnamespace AND relname = 'outbox_slots'",
               Sql.identifier(home));
+      if (mayRead && isMigratedAgain(database, home, slot)) {
+        continue;
+      }
       if (!mayRead
           || database.holds(
               "SELECT true FROM %s.outbox_slots WHERE slot_name = ?"
@@ -102,5 +112,16 @@ public final class LeftoverSlot {
       }
     }
     return false;
+  }
+
+  /**
+   * Whether the installation in use knows the slot only from its migrations. V5 records a slot with
+   * the default name, because it cannot tell a new installation from an upgrade.
+   */
+  private static boolean isMigratedAgain(PostgresDatabase database, String home, String slot)
+      throws SQLException {
+    return database.holds("SELECT current_schema() = ?", home)
+        && Registry.all(database).stream()
+            .noneMatch(outbox -> outbox.slots().contains(slot) && outbox.usesSlot());
   }
 }

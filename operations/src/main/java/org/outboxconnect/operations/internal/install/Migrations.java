@@ -79,12 +79,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
    */
   private static String choose(PostgresDatabase database, SchemaScripts part) throws SQLException {
     List<String> homes = homes(database, part);
-    List<String> path =
-        database.query("SELECT unnest(current_schemas(false))", row -> row.getString(1));
-    Optional<String> home =
-        Stream.concat(path.stream(), Stream.of(SEPARATE_SCHEMA))
-            .filter(homes::contains)
-            .findFirst();
+    List<String> path = searchPath(database);
+    Optional<String> home = usualHome(database, part);
     if (home.isEmpty() && !homes.isEmpty()) {
       throw CommandException.usage(
           "The database has an %s in %s, which is not on the search path"
@@ -99,6 +95,18 @@ record Migrations(SchemaScripts part, String schema, int installed) {
                 && database.holds("SELECT to_regtype('outbox_status') IS NOT NULL")
                 && !database.hasOur("outbox_status"));
     return home.orElse(taken || path.isEmpty() ? SEPARATE_SCHEMA : path.get(0));
+  }
+
+  /** The installation that commands find without {@code --schema}. */
+  static Optional<String> usualHome(PostgresDatabase database, SchemaScripts part)
+      throws SQLException {
+    return Stream.concat(searchPath(database).stream(), Stream.of(SEPARATE_SCHEMA))
+        .filter(homes(database, part)::contains)
+        .findFirst();
+  }
+
+  private static List<String> searchPath(PostgresDatabase database) throws SQLException {
+    return database.query("SELECT unnest(current_schemas(false))", row -> row.getString(1));
   }
 
   /** Returns the schemas in which any version of the outbox or inbox is installed. */

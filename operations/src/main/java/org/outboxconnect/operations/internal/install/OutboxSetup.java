@@ -48,7 +48,7 @@ final class OutboxSetup {
     migrations.plan(plan);
     this.outboxes = Registry.all(database, migrations.installed());
     Outbox current = OutboxChoice.select(plan.context(), outboxes, table, home);
-    this.target = Target.choose(database, options, current, adoption);
+    this.target = Target.choose(plan.context(), options, current, adoption);
   }
 
   /** Plans to create the outbox, and the roles with their privileges on every outbox. */
@@ -299,6 +299,20 @@ final class OutboxSetup {
                 : "Create slot %s, which waits for open transactions and then retains WAL until a connector reads it")
             .formatted(String.join(", ", names.slots())),
         Sql.files(names.table(), SLOT));
+  }
+
+  /**
+   * Declares the relay as its first start would, so that this start changes no function. It follows
+   * the slot, because a declared relay without one looks like a loss.
+   */
+  void planCdcSource(boolean readsMessages) {
+    String table = target.planned().table();
+    plan.sql(
+        "Prepare the write functions of %s for OutboxCdcSource, because an event trigger may refuse that to the connector"
+            .formatted(table),
+        List.of(
+            "SELECT outbox_set_relay('cdc'::text, %s, %s::regclass);"
+                .formatted(readsMessages, Sql.literal(table))));
   }
 
   private boolean lacksHeartbeat(Outbox outbox) throws SQLException {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import java.sql.SQLException;
 import java.util.Locale;
 import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.render.ConnectorOptions;
 import org.outboxconnect.operations.internal.render.Relay;
 import org.outboxconnect.operations.internal.server.Outbox;
@@ -26,9 +27,9 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   private static final String OTHER_NAME =
       "give this service its own names with --name, or with --slot and --publication";
 
-  static Target choose(
-      PostgresDatabase database, ConnectorOptions options, Outbox current, Adoption adoption)
+  static Target choose(Context context, ConnectorOptions options, Outbox current, Adoption adoption)
       throws SQLException {
+    PostgresDatabase database = context.database();
     boolean usesSlot = current.usesSlot();
     Relay relay = relay(database, options, current, usesSlot, adoption);
     options.check(relay);
@@ -54,7 +55,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
         new Target(current, relay, options.names(current).requireUsablePublication(), false);
     boolean namesBoth = options.slot != null && options.publication != null;
     if (LeftoverSlot.fits(database, target.planned)) {
-      target.requireConfirmedLeftover(namesBoth);
+      target.requireConfirmedLeftover(context, namesBoth);
       return target;
     }
     boolean isRegistered =
@@ -126,11 +127,11 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     return relay == Relay.CDC && !inUse && LeftoverSlot.fits(database, planned);
   }
 
-  private void requireConfirmedLeftover(boolean isConfirmed) {
+  private void requireConfirmedLeftover(Context context, boolean isConfirmed) throws SQLException {
     if (!isConfirmed) {
       throw CommandException.refused(
           "Slot [%s] exists, and %s has no record of it".formatted(planned.slot(), planned.table()),
-          LeftoverSlot.remedy(planned) + "; otherwise " + OTHER_NAME);
+          LeftoverSlot.remedy(context, planned) + "; otherwise " + OTHER_NAME);
     }
   }
 

@@ -125,7 +125,7 @@ public final class RecoverCommand extends Subcommand {
       Registration.requireOwners(database);
       Registration.planRestore(registration);
     } else {
-      refuseDroppedSchema(database);
+      refuseDroppedSchema(context);
     }
     if (!registration.isEmpty() && !change.apply(registration)) {
       return ExitCode.FINDINGS;
@@ -168,8 +168,8 @@ public final class RecoverCommand extends Subcommand {
     return hasNewOutbox ? ExitCode.FINDINGS : code;
   }
 
-  private static void refuseDroppedSchema(PostgresDatabase database) throws SQLException {
-    Optional<String> remedy = LeftoverSlot.remedy(database);
+  private static void refuseDroppedSchema(Context context) throws SQLException {
+    Optional<String> remedy = LeftoverSlot.remedy(context);
     if (remedy.isPresent()) {
       throw CommandException.refused(
           "The database has no outbox", remedy.get() + ", with the --schema that it had");
@@ -193,7 +193,7 @@ public final class RecoverCommand extends Subcommand {
         throw Registration.copy(database, outbox, original);
       } else if (outbox.usesSlot()) {
         diagnoses.add(new Diagnosis(context, outbox));
-      } else if (outbox.problem(database) != null) {
+      } else if (outbox.problem(database) != null || LeftoverSlot.remedy(context).isPresent()) {
         hasNewOutbox = true;
         String firstRelay =
             "run `outboxctl install --outbox %s --relay cdc`, or with --relay polling"
@@ -202,7 +202,7 @@ public final class RecoverCommand extends Subcommand {
             .output()
             .error(
                 "%s has never had a relay, so there is nothing to recover. [Hint: %s]"
-                    .formatted(outbox.table(), LeftoverSlot.remedy(database).orElse(firstRelay)));
+                    .formatted(outbox.table(), LeftoverSlot.remedy(context).orElse(firstRelay)));
       }
     }
     if (diagnoses.isEmpty() && !hasNewOutbox) {

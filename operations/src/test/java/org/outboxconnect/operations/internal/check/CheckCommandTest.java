@@ -46,6 +46,14 @@ class CheckCommandTest {
     assertThat(result.get("findings")).isEmpty();
   }
 
+  /** A search that is quadratic in the number of lines would not end for hours. */
+  @Test
+  void should_read_a_file_with_half_a_million_blank_lines() throws IOException {
+    String preset = Files.readString(PRESETS.resolve("outbox-cdc.json"));
+
+    check(Files.writeString(folder.resolve("blank.json"), "\n".repeat(500_000) + preset)).exits(0);
+  }
+
   @Test
   void should_merge_the_worker_files() {
     Path connector = PRESETS.resolve("outbox-cdc-exactly-once.json");

@@ -1,0 +1,59 @@
+package org.outboxconnect.operations.internal.doctor;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+
+/** Restrictions of a DBA that apply to our objects: revoked system views and row-level security. */
+record HardeningChecks(PostgresDatabase database, Report report) {
+
+  /** The owner runs our functions, and the relay's login asks some of the views itself. */
+  private static final String MISSING_GRANTS =
+      """
+      SELECT format('GRANT %s %s TO %s', privilege, object, string_agg(role.oid::regrole::text, ', ' ORDER BY rolname))
+      FROM pg_class AS registry
+      JOIN pg_roles AS role ON role.oid = relowner OR rolname = regexp_replace(pg_get_userbyid(relowner), '^outbox_owner', 'outbox_relay'),
+      LATERAL (
+        SELECT 'SELECT ON', name
+        FROM unnest('{pg_stat_activity, pg_locks, pg_prepared_xacts, pg_replication_slots, pg_publication_tables}'::text[]) AS name
+        WHERE NOT has_table_privilege(role.oid, 'pg_catalog.' || name, 'SELECT')
+        UNION ALL
+        SELECT 'EXECUTE ON FUNCTION', oid::regprocedure::text FROM pg_proc
+        WHERE pronamespace = 'pg_catalog'::regnamespace AND NOT has_function_privilege(role.oid, oid, 'EXECUTE') AND proname IN (
+          'pg_stat_get_activity', 'pg_lock_status', 'pg_get_replication_slots', 'pg_stat_get_replication_slot',
+          'pg_control_system', 'pg_control_checkpoint', 'pg_control_recovery')) AS missing (privilege, object)
+      WHERE registry.oid = 'outbox_registry'::regclass GROUP BY privilege, object ORDER BY 1
+      """;
+
+  /** Roles other than the owner read these tables directly. A policy can have been meant. */
+  private static final String WITHOUT_POLICY =
+      """
+      SELECT format('ALTER TABLE %s.%I DISABLE ROW LEVEL SECURITY', relnamespace::regnamespace, relname) FROM pg_class
+      WHERE relrowsecurity AND NOT EXISTS (SELECT FROM pg_policy WHERE polrelid = pg_class.oid)
+        AND (oid = ANY (?::text[]::regclass[]) OR oid IN (SELECT relation FROM outbox_installed_objects())
+             OR (relnamespace, relname::text) IN (
+               SELECT relnamespace, relname || '_parked' FROM pg_class WHERE oid = ANY (?::text[]::regclass[])))
+      ORDER BY 1
+      """;
+
+  void systemViews() throws SQLException {
+    List<String> grants = database.query(MISSING_GRANTS, row -> row.getString(1));
+    if (!grants.isEmpty()) {
+      report.advise(
+          "catalog-denied",
+          "The outbox roles may not read some of PostgreSQL's system views. Writers then store copies or fallback rows that may be needless, and the connector, recovery and cleanup can fail. [Hint: as a superuser, run `%s`]"
+              .formatted(String.join("; ", grants)));
+    }
+  }
+
+  void rowSecurity(List<String> outboxes) throws SQLException {
+    String[] tables = outboxes.toArray(String[]::new);
+    List<String> commands = database.query(WITHOUT_POLICY, row -> row.getString(1), tables, tables);
+    if (!commands.isEmpty()) {
+      report.advise(
+          "row-security",
+          "%d of the outbox's tables have row-level security without a policy, so relays fail, and monitors see no rows. Their grants already limit who reads them. [Hint: run `%s`, and exempt the schema from the event trigger that enables it]"
+              .formatted(commands.size(), String.join("; ", commands)));
+    }
+  }
+}

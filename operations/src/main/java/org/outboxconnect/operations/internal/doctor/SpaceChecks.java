@@ -1,0 +1,39 @@
+package org.outboxconnect.operations.internal.doctor;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+
+/** Tables that have kept the space of a backlog, because vacuum does not truncate them. */
+record SpaceChecks(PostgresDatabase database, Report report) {
+
+  /**
+   * Finds a table or its TOAST table with over 32 MB, in which vacuum has counted fewer rows than a
+   * tenth of the pages. So nine tenths of those are empty.
+   */
+  private static final String MOSTLY_EMPTY =
+      """
+      SELECT format('%s.%I', class.relnamespace::regnamespace, class.relname), pg_size_pretty(pg_total_relation_size(class.oid))
+      FROM pg_class AS class
+      WHERE (class.oid = ANY (?::text[]::regclass[]) OR class.oid IN (SELECT relation FROM outbox_installed_objects())) AND EXISTS (
+        SELECT FROM pg_class AS part, pg_options_to_table(part.reloptions)
+        WHERE part.oid IN (class.oid, class.reltoastrelid) AND CASE WHEN option_name = 'vacuum_truncate' THEN NOT option_value::boolean END
+          AND part.relpages::bigint * current_setting('block_size')::integer > 32 * 1024 * 1024 AND part.reltuples BETWEEN 0 AND part.relpages / 10)
+      ORDER BY 1
+      """;
+
+  private record Table(String name, String size) {}
+
+  void run(List<String> outboxes) throws SQLException {
+    for (Table table :
+        database.query(
+            MOSTLY_EMPTY,
+            row -> new Table(row.getString(1), row.getString(2)),
+            (Object) outboxes.toArray(String[]::new))) {
+      report.advise(
+          "space-unused",
+          "%1$s takes %2$s, and is nearly empty. New rows reuse that space. [Hint: to return it, run `VACUUM (TRUNCATE) %1$s` and `REINDEX TABLE CONCURRENTLY %1$s` while no standby runs pg_dump or a long query]"
+              .formatted(table.name(), table.size()));
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package org.outboxconnect.operations.internal.install;
+
+import java.sql.SQLException;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Roles;
+import org.outboxconnect.operations.internal.server.Sql;
+
+/**
+ * Refuses, before the first change, an administrator who cannot use an existing schema or pass it
+ * on. Without the grant option, a GRANT only warns, and a later step fails.
+ *
+ * @param schema the name of the schema, which need not exist
+ */
+record SchemaPrivileges(PostgresDatabase database, String schema) {
+
+  /** A role that does not exist yet will have what PUBLIC has. */
+  private static final String CANNOT_GRANT =
+      """
+      SELECT NOT has_schema_privilege(oid, privilege || ' WITH GRANT OPTION') AND NOT has_schema_privilege(
+        coalesce((SELECT rolname FROM pg_roles WHERE rolname = ?), 'public'), oid, privilege)
+      FROM pg_namespace, concat(?::text) AS privilege WHERE nspname = ?
+      """;
+
+  /** Checks that the administrator can create the tables of a first installation. */
+  void requireCreate() throws SQLException {
+    if (database.holds(
+        "SELECT NOT (has_schema_privilege(oid, 'CREATE') AND has_schema_privilege(oid, 'USAGE')) FROM pg_namespace WHERE nspname = ?",
+        schema)) {
+      throw refusal("may not create tables in schema " + schema);
+    }
+  }
+
+  /** Checks what admin/1_roles.sql grants. */
+  void requireFor(Roles roles) throws SQLException {
+    requireGrant("CREATE", roles.name("owner"));
+    for (String role : roles.names()) {
+      requireGrant("USAGE", role);
+    }
+  }
+
+  void requireGrant(String privilege, String grantee) throws SQLException {
+    if (database.holds(CANNOT_GRANT, grantee, privilege, schema)) {
+      throw refusal("cannot pass %s on schema %s to %s".formatted(privilege, schema, grantee));
+    }
+  }
+
+  private CommandException refusal(String problem) throws SQLException {
+    String administrator = database.text("SELECT quote_ident(current_user)");
+    return CommandException.refused(
+        "Role [%s] %s. Nothing was changed".formatted(administrator, problem),
+        "have the schema's owner run `GRANT USAGE, CREATE ON SCHEMA %s TO %s WITH GRANT OPTION`"
+            .formatted(Sql.identifier(schema), administrator));
+  }
+}
