@@ -25,8 +25,32 @@ public final class RecordIds {
     return uuid(headers.lastHeader(HeaderNames.EVENT_ID));
   }
 
-  /** Parses the header's value as a UUID; null if it is not one. */
+  /**
+   * Parses the header's value as a UUID; null if it is not one. A value whose groups have other
+   * lengths, such as {@code 20270104-093000-0001-0002-0000000042}, is identified by its whole text,
+   * because parsing would drop the digits that do not fit.
+   */
   public static @Nullable UUID uuid(@Nullable Header header) {
+    UUID parsed = parse(header);
+    return header == null || parsed == null || hasUsualGroups(header.value())
+        ? parsed
+        : MessageIds.of("irregular uuid", new String(header.value(), UTF_8));
+  }
+
+  /**
+   * Returns what releases up to 0.7.0 made of a value with irregular groups; null for any other.
+   * Different values share that UUID, so an inbox may be asked for it, but must never record it.
+   */
+  public static @Nullable UUID truncatedUuid(@Nullable Header header) {
+    UUID parsed = parse(header);
+    return header == null || parsed == null || hasUsualGroups(header.value()) ? null : parsed;
+  }
+
+  private static boolean hasUsualGroups(byte[] text) {
+    return text[8] == '-' && text[13] == '-' && text[18] == '-' && text[23] == '-';
+  }
+
+  private static @Nullable UUID parse(@Nullable Header header) {
     // UUID.fromString also accepts shorter texts.
     if (header == null || header.value() == null || header.value().length != UUID_LENGTH) {
       return null;
@@ -50,6 +74,16 @@ public final class RecordIds {
           ? null
           : MessageIds.of("text " + topic, HexFormat.of().formatHex(header.value()));
     }
+    return inTopic(topic, eventId);
+  }
+
+  /** Like {@link #ofEvent}, for the {@link #truncatedUuid} of the header. */
+  public static @Nullable UUID ofTruncatedEvent(String topic, Headers headers) {
+    UUID truncated = truncatedUuid(headers.lastHeader(HeaderNames.EVENT_ID));
+    return truncated == null ? null : inTopic(topic, truncated);
+  }
+
+  private static UUID inTopic(String topic, UUID eventId) {
     return withTime(
         eventId.getMostSignificantBits() >>> BITS_AFTER_TIME,
         MessageIds.of("event " + topic, eventId.toString()));

@@ -42,12 +42,14 @@ public sealed interface Received {
    * A record that a handler can process.
    *
    * @param inboxId the message's identity, unless it is replayed for this consumer
+   * @param truncatedId the identity that earlier releases gave it, if that has lost digits
    */
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,
       InboxMessage message,
       UUID inboxId,
-      @Nullable UUID formerMessageId)
+      @Nullable UUID formerMessageId,
+      @Nullable UUID truncatedId)
       implements Received {
 
     @Override

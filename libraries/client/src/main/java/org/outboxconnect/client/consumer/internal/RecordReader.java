@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -84,8 +85,29 @@ public final class RecordReader {
     boolean wasUnreadable =
         !Arrays.equals(raw.key(), message.key() == null ? null : message.key().getBytes(UTF_8))
             || (!message.isText() && !message.isTombstone());
+    UUID truncated = chosen == null ? truncatedIdentity(raw, eventId) : null;
+    if (truncated != null) {
+      UUID former = inbox.idFor(truncated, message.headers());
+      return new Received.WithMessage(raw, message, inboxId, former, former);
+    }
     return new Received.WithMessage(
-        raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual);
+        raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual, null);
+  }
+
+  /** The {@link #identity} of earlier releases, if they dropped digits of the record's ID. */
+  private @Nullable UUID truncatedIdentity(
+      ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId) {
+    if (identifyBy == IdentifyBy.TOPIC_EVENT_ID_OR_POSITION) {
+      return RecordIds.ofTruncatedEvent(raw.topic(), raw.headers());
+    }
+    for (String name : List.of(HeaderNames.ID, HeaderNames.EVENT_ID)) {
+      Header header = raw.headers().lastHeader(name);
+      UUID truncated = RecordIds.truncatedUuid(header);
+      if (truncated != null && Objects.equals(eventId, RecordIds.uuid(header))) {
+        return truncated;
+      }
+    }
+    return null;
   }
 
   private UUID identity(ConsumerRecord<byte[], byte[]> raw, InboxMessage message) {

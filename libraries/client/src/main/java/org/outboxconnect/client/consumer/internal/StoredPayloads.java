@@ -70,7 +70,8 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
         InboxMessage.ofRecord(
             message.id(), message.position(), message.keyBytes(), fetch(reference), headers),
         record.inboxId(),
-        record.formerMessageId());
+        record.formerMessageId(),
+        record.truncatedId());
   }
 
   private static @Nullable String referenceIn(InboxMessage message) {

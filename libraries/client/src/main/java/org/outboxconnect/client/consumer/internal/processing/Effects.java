@@ -14,6 +14,7 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.Stopped;
+import org.outboxconnect.client.internal.TruncatedIds;
 
 /** Records messages in the inbox and calls the handler for the new ones. */
 record Effects(Settings settings, Settings.Handler handler) {
@@ -41,7 +42,8 @@ record Effects(Settings settings, Settings.Handler handler) {
     InboxBatchHandler<Exception> handling =
         (guarded, newIds) -> {
           List<Received.WithMessage> fresh =
-              newIds.size() == ids.size() ? records : withIds(records, newIds);
+              notAppliedEarlier(
+                  connection, newIds.size() == ids.size() ? records : withIds(records, newIds));
           if (!fresh.isEmpty()) {
             beforeHandler.run(fresh.size());
             handled.addAll(fresh);
@@ -76,6 +78,21 @@ record Effects(Settings settings, Settings.Handler handler) {
       }
     }
     return ids;
+  }
+
+  /** Omits the records that an earlier release has recorded under a truncated ID. */
+  private List<Received.WithMessage> notAppliedEarlier(
+      Connection connection, List<Received.WithMessage> records) throws SQLException {
+    List<Received.WithMessage> fresh = new ArrayList<>(records.size());
+    for (Received.WithMessage record : records) {
+      UUID truncated = record.truncatedId();
+      if (truncated != null && TruncatedIds.isRecorded(settings.inbox(), connection, truncated)) {
+        TruncatedIds.warnOfSkip(record.position().toString());
+      } else {
+        fresh.add(record);
+      }
+    }
+    return fresh;
   }
 
   /** The first record of each ID. */

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -55,14 +56,17 @@ final class InboxAdvice implements MethodInterceptor {
     @Nullable Object[] arguments = call.getArguments();
     List<? extends ConsumerRecord<?, ?>> records = delivery.records;
     List<List<UUID>> ids = new ArrayList<>(records.size());
+    List<BooleanSupplier> wasAppliedEarlier = new ArrayList<>(records.size());
     for (ConsumerRecord<?, ?> record : records) {
-      ids.add(
-          binding.identify(
-              record,
-              delivery.container,
-              isBatch ? elements(arguments, ids.size(), records.size(), binding) : arguments));
+      @Nullable Object[] own =
+          isBatch ? elements(arguments, ids.size(), records.size(), binding) : arguments;
+      ids.add(binding.identify(record, delivery.container, own));
+      wasAppliedEarlier.add(() -> binding.wasAppliedEarlier(record, delivery.container, own));
     }
-    int[] fresh = recordNew(binding, ids);
+    int[] fresh =
+        IntStream.of(recordNew(binding, ids))
+            .filter(index -> !wasAppliedEarlier.get(index).getAsBoolean())
+            .toArray();
     delivery.given = select(records, fresh);
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {

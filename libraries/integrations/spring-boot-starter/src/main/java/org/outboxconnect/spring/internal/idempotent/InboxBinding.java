@@ -1,6 +1,7 @@
 package org.outboxconnect.spring.internal.idempotent;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import java.util.Arrays;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import org.outboxconnect.client.consumer.InboxListener;
 import org.outboxconnect.client.internal.DuplicateRuns;
 import org.outboxconnect.client.internal.RecordIds;
 import org.outboxconnect.client.internal.ReusedIds;
+import org.outboxconnect.client.internal.TruncatedIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.spring.internal.ConsumerStates;
 import org.outboxconnect.spring.internal.DataSources;
@@ -155,6 +157,28 @@ record InboxBinding(
         record.topic(),
         record.partition(),
         record.offset());
+    Map<String, String> replay = replayHeaders(record);
+    return ids.stream().map(id -> replays.idFor(id, replay)).toList();
+  }
+
+  /** Whether an earlier release has recorded the record under an ID that has lost digits. */
+  boolean wasAppliedEarlier(
+      ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
+    if (RecordIds.truncatedUuid(record.headers().lastHeader(HeaderNames.EVENT_ID)) == null
+        || method.idOf(arguments) != null) {
+      return false;
+    }
+    boolean isRecorded =
+        namesOf(container.originOf(record).topic())
+            .map(topic -> requireNonNull(RecordIds.ofTruncatedEvent(topic, record.headers())))
+            .anyMatch(id -> inbox().contains(replays.idFor(id, replayHeaders(record))));
+    if (isRecorded) {
+      TruncatedIds.warnOfSkip(record.topic() + "-" + record.partition() + "@" + record.offset());
+    }
+    return isRecorded;
+  }
+
+  private static Map<String, String> replayHeaders(ConsumerRecord<?, ?> record) {
     Map<String, String> replay = new HashMap<>();
     for (String name : HeaderNames.REPLAY) {
       Header header = record.headers().lastHeader(name);
@@ -162,7 +186,7 @@ record InboxBinding(
         replay.put(name, new String(header.value(), UTF_8));
       }
     }
-    return ids.stream().map(id -> replays.idFor(id, replay)).toList();
+    return replay;
   }
 
   /**

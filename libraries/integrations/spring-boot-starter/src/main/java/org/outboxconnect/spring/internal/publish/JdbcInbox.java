@@ -6,11 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.outboxconnect.client.AbortedTransactionException;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.OutboxWriter;
+import org.outboxconnect.client.internal.TruncatedIds;
 import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
@@ -40,6 +42,17 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
         };
     transaction.runOwn(() -> JdbcOutbox.onConnection(dataSource, insert));
     return outcomes;
+  }
+
+  @Override
+  public boolean contains(UUID id) {
+    Tracked transaction =
+        TransactionTracker.of(dataSource).orElseThrow(JdbcInbox::otherTransaction);
+    AtomicBoolean isRecorded = new AtomicBoolean();
+    JdbcOutbox.Action ask =
+        connection -> isRecorded.set(TruncatedIds.isRecorded(inbox, connection, id));
+    transaction.runOwn(() -> JdbcOutbox.onConnection(dataSource, ask));
+    return isRecorded.get();
   }
 
   @Override

@@ -57,6 +57,15 @@ public final class SpringDataMongoInbox implements TransactionInbox {
   }
 
   @Override
+  public boolean contains(UUID id) {
+    boolean isNew = record(List.of(id)).contains(InboxOutcome.FIRST_TIME);
+    if (isNew) {
+      remove(List.of(id));
+    }
+    return !isNew;
+  }
+
+  @Override
   public boolean remove(List<UUID> ids) {
     current().remove(SpringDataMongoOutbox.session(databases), ids);
     return true;

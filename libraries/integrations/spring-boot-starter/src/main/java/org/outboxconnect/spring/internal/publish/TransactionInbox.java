@@ -9,6 +9,9 @@ public interface TransactionInbox {
   /** Records the IDs in the inbox, and returns an outcome for each. */
   List<InboxOutcome> record(List<UUID> ids);
 
+  /** Whether the inbox has the ID. It does not record it. */
+  boolean contains(UUID id);
+
   /** Undoes {@link #record}. Returns false if the transaction has failed, and must roll back. */
   boolean remove(List<UUID> ids);
 }

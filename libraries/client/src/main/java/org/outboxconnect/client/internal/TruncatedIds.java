@@ -1,0 +1,39 @@
+package org.outboxconnect.client.internal;
+
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.util.UUID;
+import org.outboxconnect.client.Inbox;
+import org.outboxconnect.client.InboxOutcome;
+
+/**
+ * Recognizes a record that an earlier release has applied under {@link RecordIds#truncatedUuid}.
+ */
+public final class TruncatedIds {
+
+  private TruncatedIds() {}
+
+  /**
+   * Whether the inbox has the ID. It inserts the ID and undoes that, which needs no further
+   * privilege, and waits for an earlier release that is applying the record at this moment.
+   */
+  public static boolean isRecorded(Inbox inbox, Connection connection, UUID id)
+      throws SQLException {
+    Savepoint before = connection.setSavepoint();
+    InboxOutcome outcome = inbox.record(connection, id);
+    connection.rollback(before);
+    connection.releaseSavepoint(before);
+    return outcome == InboxOutcome.DUPLICATE;
+  }
+
+  /** Says that a record is skipped, because nothing proves that it is the one in the inbox. */
+  public static void warnOfSkip(String position) {
+    System.getLogger(TruncatedIds.class.getName())
+        .log(
+            Level.WARNING,
+            "{0} is skipped as a duplicate. Its ID resembles a UUID, and a release up to 0.7.0 has recorded it without some of its digits. That may have been another event with a similar ID. [Hint: check whether this record has taken effect; if not, send it again with a UUID]",
+            position);
+  }
+}
