@@ -32,6 +32,9 @@ public final class TracedJvm implements AutoCloseable {
   /** The system property with the port on which the service is to accept HTTP requests. */
   public static final String PORT = "traced.port";
 
+  /** The system property with the agent's jar. A service's own properties can name another. */
+  public static final String AGENT = "outbox.otel.agent";
+
   private static final Duration DEADLINE = Duration.ofMinutes(4);
   private static final String TRACING_LIBRARY = "(opentelemetry|micrometer-tracing|brave|zipkin).*";
   private static final List<String> KINDS =
@@ -70,9 +73,10 @@ public final class TracedJvm implements AutoCloseable {
                     .filter(entry -> !String.valueOf(entry.getFileName()).matches(TRACING_LIBRARY)))
             .map(Path::toString)
             .collect(Collectors.joining(File.pathSeparator));
+    Object agent = systemProperties.get(AGENT);
     JavaCommand command =
         JavaCommand.of(classPath, main.getName())
-            .option("-javaagent:" + System.getProperty("outbox.otel.agent"))
+            .option("-javaagent:" + (agent == null ? System.getProperty(AGENT) : agent))
             .option("-Dotel.traces.exporter=logging-otlp")
             .option("-Dotel.metrics.exporter=none")
             .option("-Dotel.logs.exporter=none")

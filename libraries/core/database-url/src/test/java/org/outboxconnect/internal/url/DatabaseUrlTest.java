@@ -33,7 +33,7 @@ class DatabaseUrlTest {
           postgres://me@db/shop                     | db:5432/shop           | me     | ''
           postgresql://me:pw@db:6432/shop           | db:6432/shop           | me     | pw
           postgres://me@                            | localhost:5432/me      | me     | ''
-          postgres://m%40e:a%2Fb+c:d@e#@db/a%20b+c  | db:5432/a+b%2Bc        | m@e    | a/b+c:d@e#
+          postgres://m%40e:a%2Fb+c:d@e#@db/a%20b+c  | db:5432/a%20b%2Bc      | m@e    | a/b+c:d@e#
           postgres://me@[::1]:5433,two/shop         | [::1]:5433,two:5432/shop | me   | ''
           postgres:///?host=a,b&port=1&dbname=d&user=me@x&password=p@w | a:1,b:1/d | me@x | p@w
           postgres://me@db/d?hostaddr=127.0.0.2     | 127.0.0.2:5432/d       | me     | ''
@@ -56,6 +56,13 @@ class DatabaseUrlTest {
 
     assertThat(new DatabaseUrl(url, "me", Map.of()).withoutPassword())
         .isEqualTo("jdbc:postgresql://db/x?socketFactory=a.B&tokenFile=/t&user=me");
+  }
+
+  @Test
+  void should_read_its_own_form_of_a_name_with_a_space_and_a_plus_sign() {
+    String printed = new DatabaseUrl("postgres://db/my%20shop+1", "me", Map.of()).location();
+
+    assertThat(new DatabaseUrl(printed, "me", Map.of()).database()).isEqualTo("my shop+1");
   }
 
   @Test

@@ -74,6 +74,21 @@ class SpringAgentIT {
   }
 
   @Test
+  void should_carry_the_trace_with_an_agent_that_cannot_suppress_spans() throws Exception {
+    Map<String, Object> properties = properties();
+    properties.put(
+        TracedJvm.AGENT,
+        Path.of(System.getProperty("outbox.otel.folder"), "older/opentelemetry-javaagent.jar"));
+    try (TracedJvm service = new TracedJvm(TracedService.class, List.of(), properties)) {
+      service.post("/send"); // that agent has no span for the JDK's HTTP server
+
+      assertThat(kinds(service, "INSERT INTO invoices"))
+          .containsExactly("PRODUCER", "CONSUMER", "CLIENT");
+      assertThat(service.log()).contains("version: 2.5.0").doesNotContain("cannot be read");
+    }
+  }
+
+  @Test
   void should_export_one_trace_from_a_reactive_service() {
     try (TracedJvm service =
         new TracedJvm(

@@ -2,6 +2,7 @@ package org.outboxconnect.contract.internal.tracing;
 
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -71,15 +72,26 @@ public final class JavaAgent {
     return !provider.equals(api.type("api.trace.TracerProvider").getMethod("noop").invoke(null));
   }
 
-  @SuppressWarnings("try") // the scope is only closed
+  /**
+   * Returns a context in which the agent starts no spans. An agent that cannot suppress them, such
+   * as 2.5.0, gets the root context, so that they at least join no trace of the application.
+   */
   private static Object suppressing(ApiCopy api, Contexts contexts)
       throws ReflectiveOperationException {
-    Class<?> switches;
-    try {
-      switches = api.type("api.impl.InstrumentationUtil");
-    } catch (ClassNotFoundException olderAgent) {
-      switches = api.type("api.internal.InstrumentationUtil");
+    for (String name :
+        List.of("api.impl.InstrumentationUtil", "api.internal.InstrumentationUtil")) {
+      try {
+        return suppressing(api.type(name), contexts);
+      } catch (ClassNotFoundException otherVersion) {
+        // The class has moved between versions of the agent.
+      }
     }
+    return contexts.root();
+  }
+
+  @SuppressWarnings("try") // the scope is only closed
+  private static Object suppressing(Class<?> switches, Contexts contexts)
+      throws ReflectiveOperationException {
     AtomicReference<Object> context = new AtomicReference<>();
     Runnable capture = () -> context.set(contexts.current());
     try (Scope outsideAnySpan = contexts.makeCurrent(contexts.root())) {
