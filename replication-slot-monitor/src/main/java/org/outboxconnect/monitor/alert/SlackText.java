@@ -34,9 +34,12 @@ final class SlackText {
 
   /**
    * Escapes Slack's control characters. The ampersand is replaced first, so that no escape is
-   * escaped again.
+   * escaped again. A line break becomes a space, so that a name cannot pose as a line of ours.
    */
   static String escape(String text) {
-    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+    return text.replace("&", "&amp;")
+        .replace("<", "&lt;")
+        .replace(">", "&gt;")
+        .replaceAll("\\R", " ");
   }
 }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.time.Instant;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.outboxconnect.monitor.alert.AlertMessage.Reason;
@@ -27,6 +28,11 @@ class SlackTextPropertyTest {
     assertThat(text).doesNotContain("<", ">").contains("&lt;!channel&gt;");
     assertThat(text.substring(text.indexOf('\n') + 1))
         .startsWith(SlackText.escape(cause) + "&lt;!channel&gt;");
+  }
+
+  @Example
+  void should_not_start_a_line_where_a_name_or_an_error_has_a_line_break() {
+    assertThat(SlackText.escape("a\r\n[RESOLVED] b\u2028c\rd")).isEqualTo("a [RESOLVED] b c d");
   }
 
   private static String textOf(String body) throws IOException {
