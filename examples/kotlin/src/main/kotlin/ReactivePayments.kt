@@ -1,18 +1,26 @@
 package com.example.payments
 
+import kotlinx.coroutines.NonCancellable
 import kotlinx.coroutines.reactor.awaitSingle
+import kotlinx.coroutines.withContext
 import org.outboxconnect.spring.ReactiveOutbox
 import org.springframework.r2dbc.core.DatabaseClient
 import org.springframework.r2dbc.core.await
-import org.springframework.transaction.annotation.Transactional
+import org.springframework.transaction.reactive.TransactionalOperator
+import org.springframework.transaction.reactive.executeAndAwait
 
 /** The form for a service that has R2DBC. This one has JDBC, so it only compiles the class. */
 // sample: publish
-open class ReactivePayments(private val database: DatabaseClient, private val outbox: ReactiveOutbox) {
-    @Transactional
-    open suspend fun pay(orderId: String) {
-        database.sql("INSERT INTO payment VALUES (:id)").bind("id", orderId).await()
-        outbox.publish(OrderPaid(orderId)).awaitSingle() // without this call, nothing is sent
+class ReactivePayments(
+    private val database: DatabaseClient,
+    private val outbox: ReactiveOutbox,
+    private val transactions: TransactionalOperator,
+) {
+    suspend fun pay(orderId: String) = withContext(NonCancellable) {
+        transactions.executeAndAwait {
+            database.sql("INSERT INTO payment VALUES (:id)").bind("id", orderId).await()
+            outbox.publish(OrderPaid(orderId)).awaitSingle() // without this call, nothing is sent
+        }
     }
 }
 // sample: end

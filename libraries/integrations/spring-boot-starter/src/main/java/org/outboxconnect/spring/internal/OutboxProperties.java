@@ -47,11 +47,26 @@ public class OutboxProperties {
    */
   private boolean strict;
 
+  /**
+   * For a service that has only R2DBC: the JDBC URL for migrations, housekeeping and the relay, for
+   * example to bypass a pooler. By default it follows from the R2DBC URL. The login and the search
+   * path remain those of R2DBC.
+   */
+  private @Nullable String jdbcUrl;
+
   private final Migrations migrations = new Migrations();
 
   private final Inbox inbox = new Inbox();
 
   private final Housekeeping housekeeping = new Housekeeping();
+
+  public @Nullable String getJdbcUrl() {
+    return jdbcUrl;
+  }
+
+  public void setJdbcUrl(@Nullable String jdbcUrl) {
+    this.jdbcUrl = jdbcUrl;
+  }
 
   public boolean isStrict() {
     return strict;

@@ -38,6 +38,7 @@ public final class UnknownProperties implements SmartInitializingSingleton {
 
   @Override
   public void afterSingletonsInstantiated() {
+    AmbiguousFlags.warn(context.getEnvironment());
     // Create the properties beans, because with lazy initialization they may not be bound yet.
     for (String name : context.getBeanNamesForAnnotation(ConfigurationProperties.class)) {
       if (name.startsWith("outbox")) {

@@ -10,7 +10,6 @@ import org.outboxconnect.spring.ReactiveOutbox;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.r2dbc.core.DatabaseClient;
-import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Mono;
 
@@ -25,13 +24,16 @@ public class ReactiveOrders {
   @AggregateEvent(aggregate = "order")
   record OrderPlaced(@AggregateId String orderId) {}
 
-  @Transactional
   public Mono<UUID> place(String orderId) {
-    return database
-        .sql("INSERT INTO orders (id) VALUES (:id)")
-        .bind("id", orderId)
-        .then()
-        .then(outbox.publish(new OrderPlaced(orderId)));
+    Mono<UUID> transaction =
+        database
+            .sql("INSERT INTO orders (id) VALUES (:id)")
+            .bind("id", orderId)
+            .then()
+            .then(outbox.publish(new OrderPlaced(orderId)))
+            .as(transactions::transactional);
+    // cache() keeps a cancellation away from the transaction, and defer() lets callers retry.
+    return Mono.defer(transaction::cache);
   }
 
   // sample: end

@@ -40,6 +40,9 @@ final class Installation {
   private final @Nullable String preferredSchema;
   private boolean isReadable = true;
 
+  /** The outbox's schema, unless a property or the search path has decided it. */
+  private @Nullable String chosenSchema;
+
   Installation(DataSource dataSource, OutboxProperties properties) {
     this.jdbc = new JdbcTemplate(dataSource);
     this.properties = properties;
@@ -114,8 +117,18 @@ final class Installation {
         properties.namesTable()
             && (preferredSchema == null || !properties.getTable().equals("outbox"));
     if (!namesOutbox) {
-      choose(SchemaScripts.OUTBOX).ifPresent(schema -> properties.setTable(tableIn(schema)));
+      chosenSchema = choose(SchemaScripts.OUTBOX).orElse(null);
+      if (chosenSchema != null) {
+        properties.setTable(tableIn(chosenSchema));
+      }
     }
+  }
+
+  /** The check for a shared outbox, if {@link #locate} has chosen one that the service uses. */
+  Optional<FirstService> firstService() {
+    return Optional.ofNullable(chosenSchema)
+        .filter(schema -> isReadable && properties.getMigrations().isOutbox())
+        .map(schema -> new FirstService(jdbc, schema));
   }
 
   private void locateInbox() {

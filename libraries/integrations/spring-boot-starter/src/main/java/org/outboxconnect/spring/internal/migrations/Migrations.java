@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,6 +41,8 @@ public final class Migrations implements InitializingBean {
   private static final int OLDEST_COMPLETE_OUTBOX = 18;
 
   private static final int OLDEST_COMPLETE_INBOX = 7;
+
+  private static final IntFunction<String> NO_FOLLOW_UP = version -> "";
 
   private final DataSource dataSource;
   private final OutboxProperties properties;
@@ -103,8 +106,11 @@ public final class Migrations implements InitializingBean {
         properties.getMigrations().getSchema() != null && properties.getInbox().getSchema() == null;
     if (isRequested) {
       installation.locate();
+      Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
-        migrateAll();
+        migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
+        ofNewOutbox.ifPresent(FirstService::check); // another service may have been faster
+        migrateInbox(dataSource);
       }
     } else if (installation.isReadable()) {
       if (properties.getMigrations().isEnabled()) {
@@ -122,7 +128,8 @@ public final class Migrations implements InitializingBean {
    */
   private void installIfFirst(Installation installation) {
     if (installation.isFirstUnfinished()) {
-      migrateAll();
+      migrateOutbox(NO_FOLLOW_UP);
+      migrateInbox(dataSource);
     } else {
       LOG.info(
           "This reactive service applies no migrations, because the database has outboxes in %s and inboxes in %s. [Hint: upgrade with outboxctl install or your migration tool; to let the starter do it, set outbox.migrations.schema to the schema that this service already uses]"
@@ -165,15 +172,14 @@ public final class Migrations implements InitializingBean {
     migrateInbox(dataSource);
   }
 
-  private void migrateAll() {
+  private void migrateOutbox(IntFunction<String> followUp) {
     // Migrate only a table named outbox. One with another name was created by hand, with
     // outbox_create.
     Matcher table = DEFAULT_TABLE.matcher(properties.getTable());
     hasChangedOutbox =
         properties.getMigrations().isOutbox()
             && table.matches()
-            && migrate(dataSource, SchemaScripts.OUTBOX, table.group(1));
-    migrateInbox(dataSource);
+            && migrate(dataSource, SchemaScripts.OUTBOX, table.group(1), followUp);
   }
 
   /** Applies the inbox migrations to a database, unless they are disabled. */
@@ -181,7 +187,7 @@ public final class Migrations implements InitializingBean {
     requireSamePlace(database);
     if (properties.getMigrations().isEnabled() && properties.getMigrations().isInbox()) {
       try {
-        migrate(database, SchemaScripts.INBOX, properties.getInbox().getSchema());
+        migrate(database, SchemaScripts.INBOX, properties.getInbox().getSchema(), NO_FOLLOW_UP);
       } catch (IllegalStateException e) {
         if (!(isInboxOptional
             && e.getCause() instanceof SQLException refusal
@@ -189,7 +195,10 @@ public final class Migrations implements InitializingBean {
           throw e;
         }
         LOG.warn(
-            "The role may not create the inbox, which only listeners need. [Hint: run outboxctl install with --consumer, or set outbox.migrations.inbox=false]");
+            "The role may not create the inbox, which only listeners need. [Hint: with an administrator's URL of this database, run `%s`; or set outbox.migrations.inbox=false]"
+                .formatted(
+                    installCommand(
+                        database, SchemaScripts.INBOX, properties.getInbox().getSchema())));
       }
     }
   }
@@ -300,11 +309,19 @@ public final class Migrations implements InitializingBean {
   /**
    * Applies the missing migrations of the outbox or the inbox, and returns whether there were any.
    */
-  private boolean migrate(DataSource database, SchemaScripts scripts, @Nullable String schema) {
+  private boolean migrate(
+      DataSource database,
+      SchemaScripts scripts,
+      @Nullable String schema,
+      IntFunction<String> followUp) {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);
     try {
-      SchemaMigrator.Result result = SchemaMigrator.migrate(database, scripts, schema);
+      // Only the form without a follow-up also serves the other SQL databases.
+      SchemaMigrator.Result result =
+          NO_FOLLOW_UP.equals(followUp)
+              ? SchemaMigrator.migrate(database, scripts, schema)
+              : SchemaMigrator.migrate(database, scripts, schema, followUp);
       if (result.from() != result.to()) {
         LOG.info(
             "Migrated the %s from version %d to %d, %s"

@@ -12,10 +12,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.r2dbc.OptionsCapableConnectionFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.env.Environment;
@@ -38,6 +40,9 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
           List.of("spring.liquibase.url", "spring.liquibase.user", "spring.liquibase.password"),
           List.of(
               "spring.datasource.url", "spring.datasource.username", "spring.datasource.password"));
+
+  /** One host name or IP address, unlike a list or the name of a Cloud SQL instance. */
+  private static final Pattern ADDRESS = Pattern.compile("[^,:/\\s]+|\\[[^,]+]");
 
   /**
    * Derives the address from the application's settings, if possible. It prefers those of R2DBC,
@@ -62,6 +67,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     Properties driver = new Properties();
     driver.setProperty("ApplicationName", "outbox-housekeeping");
     driver.setProperty("loginTimeout", "10");
+    // Behind a transaction pooler, the names of prepared statements collide between clients.
+    driver.setProperty("prepareThreshold", "0");
     source.setConnectionProperties(driver);
     return source;
   }
@@ -70,6 +77,15 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   @Override
   public String toString() {
     return "PrivateDatabase";
+  }
+
+  private static Optional<String> chosenUrl(Environment environment) {
+    String url = Binder.get(environment).bind("outbox.jdbc-url", String.class).orElse("").strip();
+    if (!url.isEmpty() && !url.startsWith("jdbc:postgresql:")) {
+      throw new IllegalStateException(
+          "outbox.jdbc-url is not a JDBC URL of PostgreSQL. [Hint: use the form jdbc:postgresql://HOST:5432/DATABASE]");
+    }
+    return Optional.of(url).filter(given -> !given.isEmpty());
   }
 
   private static Optional<PrivateDatabase> configured(Environment environment) {
@@ -134,16 +150,25 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
           Stream.of("user", "password")
               .map(name -> options.getValue(Option.valueOf(name)))
               .allMatch(value -> value == null || value instanceof CharSequence);
+      Optional<String> chosenUrl = chosenUrl(environment);
       Optional<PrivateDatabase> database = configured(environment);
       if (hasPlainLogin) {
         Optional<String> configuredUrl = database.map(PrivateDatabase::url);
         database =
-            jdbcUrl()
+            chosenUrl
+                .or(this::jdbcUrl)
                 .or(() -> configuredUrl)
                 .map(
                     url ->
                         new PrivateDatabase(
                             url, text("user").orElse(null), text("password").orElse(null)));
+      } else if (chosenUrl.isPresent()) {
+        database =
+            Optional.of(
+                new PrivateDatabase(
+                    chosenUrl.get(),
+                    database.map(PrivateDatabase::user).or(() -> text("user")).orElse(null),
+                    database.map(PrivateDatabase::password).orElse(null)));
       }
       return database.map(found -> found.withSearchPath(searchPath()));
     }
@@ -158,7 +183,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
               .flatMap(name -> text(name).stream())
               .anyMatch(name -> name.matches("postgres(ql)?"));
       String host = text("host").orElse("");
-      if (!isPostgres || host.isEmpty() || host.contains(",") || !hasPlainTransport()) {
+      if (!isPostgres || !ADDRESS.matcher(host).matches() || !hasPlainTransport()) {
         return Optional.empty();
       }
       return Optional.of(

@@ -67,7 +67,7 @@ public final class ReactiveOperationsAutoConfiguration {
     }
     if (properties.getMigrations().isEnabled()) {
       log.warn(
-          "The outbox is neither installed nor cleaned up, because no JDBC URL of PostgreSQL follows from the R2DBC settings. [Hint: if Boot builds the ConnectionFactory, set spring.datasource.url, username and password, which create no DataSource beside R2DBC; or run outboxctl install and outboxctl cleanup yourself, and set outbox.migrations.enabled=false]");
+          "The outbox is neither installed nor cleaned up, because no JDBC URL of PostgreSQL follows from the R2DBC settings. [Hint: if Boot builds the ConnectionFactory, set outbox.jdbc-url; or run outboxctl install and outboxctl cleanup yourself, and set outbox.migrations.enabled=false]");
     }
   }
 

@@ -1,5 +1,7 @@
 package org.outboxconnect.spring.internal.publish;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micrometer.observation.Observation;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
@@ -13,12 +15,14 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.spring.ReactiveOutbox;
 import org.springframework.dao.InvalidDataAccessResourceUsageException;
 import org.springframework.r2dbc.connection.ConnectionFactoryUtils;
+import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
@@ -30,6 +34,15 @@ import reactor.core.scheduler.Schedulers;
 final class R2dbcOutbox implements ReactiveOutbox {
 
   private static final Pattern PARAMETER = Pattern.compile("\\?(?=::\\w+\\[])");
+
+  private static final String TRANSACTION_ID = "SELECT pg_catalog.pg_current_xact_id()::text";
+  private static final String ENDED = "outbox_transaction_has_ended";
+
+  /** Gives the first parameter in the expected transaction. In any other, the cast fails. */
+  private static final String FIRST_PARAMETER =
+      "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%d THEN $1::text[] ELSE pg_catalog.concat('"
+          + ENDED
+          + "')::text[] END)";
 
   private final ConnectionFactory connections;
   private final Events converter;
@@ -96,15 +109,36 @@ final class R2dbcOutbox implements ReactiveOutbox {
             })
         // An upload to the payload store must not block the driver's event loop.
         .subscribeOn(uploads ? Schedulers.boundedElastic() : Schedulers.immediate())
-        .concatMap(
-            command ->
-                Flux.from(statement(connection, command).execute())
-                    .concatMap(Result::getRowsUpdated))
+        .collectList()
+        .flatMapMany(commands -> run(connection, commands))
         .onErrorMap(R2dbcException.class, R2dbcOutbox::translate)
         .then(Mono.just(Events.ids(batch)));
   }
 
+  /**
+   * Runs the commands, but only in the transaction that the server has open now. A cancellation
+   * rolls back from another thread, and the driver's status trails the server's. Without this
+   * check, a command could follow that ROLLBACK, and commit its event alone.
+   */
+  private static Flux<Long> run(Connection connection, List<OutboxWriter.Command> commands) {
+    if (commands.isEmpty()) {
+      return Flux.empty();
+    }
+    return Flux.from(connection.createStatement(TRANSACTION_ID).execute())
+        .concatMap(result -> result.map(row -> requireNonNull(row.get(0, String.class))))
+        .single()
+        .flatMapMany(
+            transaction ->
+                Flux.fromIterable(commands)
+                    .concatMap(command -> statement(connection, command, transaction).execute())
+                    .concatMap(Result::getRowsUpdated));
+  }
+
   private static RuntimeException translate(R2dbcException failure) {
+    if (String.valueOf(failure.getMessage()).contains(ENDED)) {
+      return new IllegalTransactionStateException(
+          "Cannot publish, because the server has no transaction open, or another one than before. [Hint: a cancellation may have rolled it back; see docs/guides/reactive.md#cancellation]");
+    }
     boolean isMissing = String.valueOf(failure.getSqlState()).matches("42883|3F000");
     return isMissing
         ? new InvalidDataAccessResourceUsageException(
@@ -113,11 +147,20 @@ final class R2dbcOutbox implements ReactiveOutbox {
         : ConnectionFactoryUtils.convertR2dbcException("Outbox", null, failure);
   }
 
-  private static Statement statement(Connection connection, OutboxWriter.Command command) {
+  private static Statement statement(
+      Connection connection, OutboxWriter.Command command, String transaction) {
+    int last = command.parameters().size() + 1;
     AtomicInteger number = new AtomicInteger();
-    Statement statement =
-        connection.createStatement(
-            PARAMETER.matcher(command.sql()).replaceAll(match -> "\\$" + number.incrementAndGet()));
+    String sql =
+        PARAMETER
+            .matcher(command.sql())
+            .replaceAll(
+                match ->
+                    Matcher.quoteReplacement(
+                        number.incrementAndGet() == 1
+                            ? FIRST_PARAMETER.formatted(last)
+                            : "$" + number.get()));
+    Statement statement = connection.createStatement(sql).bind(last - 1, transaction);
     for (int i = 0; i < command.parameters().size(); i++) {
       statement.bind(i, command.parameters().get(i));
     }

@@ -34,6 +34,14 @@ class PrivateDatabaseTest {
   }
 
   @Test
+  void should_use_the_configured_jdbc_url_when_the_host_is_no_address() {
+    ConnectionFactoryOptions options =
+        ConnectionFactoryOptions.parse("r2dbc:gcp:postgres://me@project%3Aregion%3Ainstance/shop");
+
+    assertThat(translate(options).url()).isEqualTo("jdbc:postgresql://flyway/shop?ssl=true");
+  }
+
+  @Test
   void should_use_the_jdbc_login_when_the_password_is_computed() {
     Supplier<String> token = () -> "token";
     ConnectionFactoryOptions options =

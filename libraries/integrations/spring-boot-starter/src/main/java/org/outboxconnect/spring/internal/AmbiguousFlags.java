@@ -1,0 +1,50 @@
+package org.outboxconnect.spring.internal;
+
+import java.util.List;
+import java.util.function.Predicate;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.core.convert.ConversionException;
+import org.springframework.core.env.Environment;
+
+/**
+ * Warns of a switch that the starter reads differently than Spring's binding does, such as {@code
+ * yes}, or {@code true} with a trailing space. The starter keeps its reading, because an upgrade
+ * must not start or stop anything.
+ */
+final class AmbiguousFlags {
+
+  private record Flag(String property, Predicate<String> isOn) {}
+
+  private static final Predicate<String> UNLESS_FALSE = text -> !text.equalsIgnoreCase("false");
+
+  private static final Flag RELAY = new Flag("outbox.relay.enabled", Boolean::parseBoolean);
+  private static final List<Flag> OTHERS =
+      List.of(
+          new Flag("outbox.housekeeping.enabled", UNLESS_FALSE),
+          new Flag("management.health.outbox.enabled", UNLESS_FALSE));
+
+  private AmbiguousFlags() {}
+
+  static void warn(Environment environment) {
+    if (environment.getProperty("outbox.relay.embedded", Boolean.class) == null) {
+      warn(environment, RELAY);
+    }
+    OTHERS.forEach(flag -> warn(environment, flag));
+  }
+
+  private static void warn(Environment environment, Flag flag) {
+    Boolean meant;
+    try {
+      meant = environment.getProperty(flag.property, Boolean.class);
+    } catch (ConversionException notABoolean) {
+      return; // then nothing shows what was meant
+    }
+    String text = environment.getProperty(flag.property, "");
+    if (meant != null && meant != flag.isOn.test(text)) {
+      LogFactory.getLog(AmbiguousFlags.class)
+          .warn(
+              "%1$s is [%2$s], which the starter reads as %3$s. [Hint: set %1$s=%4$s, without a trailing space]"
+                  .formatted(flag.property, text, !meant, meant));
+    }
+  }
+}

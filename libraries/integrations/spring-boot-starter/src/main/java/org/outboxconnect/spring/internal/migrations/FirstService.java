@@ -1,0 +1,96 @@
+package org.outboxconnect.spring.internal.migrations;
+
+import java.util.List;
+import java.util.function.IntFunction;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/**
+ * Notices a second service that has found the first one's outbox off its search path. The relay of
+ * one service would park the records of the other.
+ *
+ * <p>A service is told from another by the first schema of its search path. The starter records
+ * that schema in a comment when it creates the outbox, because every role can read comments.
+ */
+record FirstService(JdbcTemplate jdbc, String outboxSchema) {
+
+  private static final String MARK = "outbox_connect.created_for_schema=";
+
+  private static final String READ =
+      """
+      SELECT pg_catalog.obj_description(class.oid, 'pg_class'),
+        pg_catalog.has_schema_privilege(home.oid, 'USAGE'), nspname = ANY (pg_catalog.current_schemas(false))
+      FROM pg_catalog.pg_namespace AS home JOIN pg_catalog.pg_class AS class ON relnamespace = home.oid
+      WHERE nspname = ? AND relname = 'outbox_pkey'""";
+
+  /** The schema need not exist yet, because the application may create it later in its start. */
+  private static final String OWN_SCHEMA =
+      """
+      SELECT CASE WHEN first IN ('$user', '') THEN coalesce(current_schema(), '')::text ELSE first END
+      FROM pg_catalog.btrim(pg_catalog.split_part(pg_catalog.current_setting('search_path'), ',', 1), '" ') AS first""";
+
+  private static final String WRITE =
+      "SELECT pg_catalog.format('COMMENT ON INDEX outbox_pkey IS %L', ?::text)";
+
+  private static final String HINT =
+      "[Hint: if another service uses that outbox, give this one its own with outbox.table=%1$s.outbox. Unless it has already consumed events, also set outbox.inbox.schema=%1$s. If the outbox is this service's own, set outbox.table=%2$s.outbox]";
+
+  private record Seen(@Nullable String comment, boolean isUsable, boolean isOnPath) {
+
+    @Nullable String recordedSchema() {
+      return comment != null && comment.startsWith(MARK) ? comment.substring(MARK.length()) : null;
+    }
+  }
+
+  /**
+   * The follow-up of the migrations that records this service. Only a first installation runs it.
+   */
+  IntFunction<String> record() {
+    String statement = jdbc.queryForObject(WRITE, String.class, MARK + ownSchema());
+    return version -> version == 1 ? String.valueOf(statement) : "";
+  }
+
+  /**
+   * Refuses an outbox that was provably created for another service, and warns if it may be.
+   * Returns whether the schema has an outbox.
+   */
+  boolean check() {
+    List<Seen> found = read();
+    found.stream().filter(seen -> !seen.isOnPath).forEach(this::check);
+    return !found.isEmpty();
+  }
+
+  private void check(Seen seen) {
+    String own = ownSchema();
+    String recorded = seen.recordedSchema();
+    boolean hasOwnSchema = !own.matches("|public");
+    String hint = HINT.formatted(hasOwnSchema ? own : "SCHEMA", outboxSchema);
+    if (recorded != null && !recorded.equals(own)) {
+      throw new IllegalStateException(
+          "The outbox in schema %s was created for a service whose search path begins with [%s], and this one's begins with [%s]. If two services share an outbox, the records of one are not published. %s"
+              .formatted(outboxSchema, recorded, own, hint));
+    } else if (!seen.isUsable) {
+      warn("The role may not use schema %s, so it cannot write to the outbox there. %s", hint);
+    } else if (recorded == null && hasOwnSchema) {
+      warn(
+          "This service has a schema of its own, but uses the outbox in schema %s, and nothing shows whose that is. If two services share an outbox, the records of one are not published. %s",
+          hint);
+    }
+  }
+
+  private String ownSchema() {
+    return String.valueOf(jdbc.queryForObject(OWN_SCHEMA, String.class));
+  }
+
+  private void warn(String problem, String hint) {
+    LogFactory.getLog(FirstService.class).warn(problem.formatted(outboxSchema, hint));
+  }
+
+  private List<Seen> read() {
+    return jdbc.query(
+        READ,
+        (row, number) -> new Seen(row.getString(1), row.getBoolean(2), row.getBoolean(3)),
+        outboxSchema);
+  }
+}
