@@ -7649,9 +7649,15 @@ DECLARE
   command text;
 BEGIN
   FOR command IN
-    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option || ' = off', ', '))
-    FROM pg_class AS class,
-      LATERAL (VALUES (class.oid, 'vacuum_truncate'), (class.reltoastrelid, 'toast.vacuum_truncate')) AS part (relation, option)
+    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option, ', '))
+    FROM pg_class AS class LEFT JOIN pg_class AS toast ON toast.oid = class.reltoastrelid, LATERAL (
+      SELECT class.oid, 'vacuum_truncate = off'
+      UNION ALL
+      SELECT toast.oid, 'toast.vacuum_truncate = off'
+      UNION ALL
+      -- Autovacuum applies the table's settings to its TOAST table only while that has none of its own.
+      SELECT toast.oid, 'toast.' || inherited FROM unnest(class.reloptions) AS inherited
+      WHERE toast.reloptions IS NULL AND inherited ~ '^(log_)?autovacuum_(?!analyze)') AS part (relation, option)
       JOIN pg_class AS stored ON stored.oid = part.relation
     WHERE class.oid IN (SELECT kept UNION SELECT outbox_home.outbox_parked_table(kept) UNION SELECT relid FROM pg_partition_tree(kept))
       AND class.relkind = 'r' AND pg_has_role(class.relowner, 'USAGE')
@@ -9715,8 +9721,7 @@ BEGIN
   -- Records where a replacement begins, so that its connector notices if it is recreated or advanced in the meantime.
   UPDATE outbox_home.outbox_slots AS known SET relay_lsn = s.confirmed_flush_lsn
   FROM generate_series(0, shards - 1) AS shard JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
-  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND NOT only_without_marks
-    AND outbox_home.outbox_awaits_connector(known.slot_name);
+  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND outbox_home.outbox_awaits_connector(known.slot_name);
 
   FOR outbox IN
     SELECT class.oid
@@ -10045,7 +10050,7 @@ BEGIN
   -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
   abandoned := ARRAY(
     SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
-    WHERE known.relay_cluster IS NOT NULL
+    WHERE known.relay_cluster IS NOT NULL OR known.relay_lsn IS NOT NULL
     GROUP BY shard.slot_name
     HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
   PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;

@@ -10,9 +10,15 @@ DECLARE
 BEGIN
   SET LOCAL lock_timeout = '3s'; -- long enough for an autovacuum to yield
   FOR command IN
-    SELECT pg_catalog.format('ALTER TABLE %s SET (%s)', class.oid::pg_catalog.regclass, pg_catalog.string_agg(option || ' = off', ', '))
-    FROM pg_catalog.pg_class AS class,
-      LATERAL (VALUES (class.oid, 'vacuum_truncate'), (class.reltoastrelid, 'toast.vacuum_truncate')) AS part (relation, option)
+    SELECT pg_catalog.format('ALTER TABLE %s SET (%s)', class.oid::pg_catalog.regclass, pg_catalog.string_agg(option, ', '))
+    FROM pg_catalog.pg_class AS class LEFT JOIN pg_catalog.pg_class AS toast ON toast.oid = class.reltoastrelid, LATERAL (
+      SELECT class.oid, 'vacuum_truncate = off'
+      UNION ALL
+      SELECT toast.oid, 'toast.vacuum_truncate = off'
+      UNION ALL
+      -- Autovacuum applies the table's settings to its TOAST table only while that has none of its own.
+      SELECT toast.oid, 'toast.' || inherited FROM pg_catalog.unnest(class.reloptions) AS inherited
+      WHERE toast.reloptions IS NULL AND inherited ~ '^(log_)?autovacuum_(?!analyze)') AS part (relation, option)
       JOIN pg_catalog.pg_class AS stored ON stored.oid = part.relation
     WHERE class.oid IN (
         SELECT pg_catalog.unnest('{inbox, inbox_progress, inbox_attempt}'::pg_catalog.regclass[])

@@ -782,9 +782,15 @@ DECLARE
   command text;
 BEGIN
   FOR command IN
-    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option || ' = off', ', '))
-    FROM pg_class AS class,
-      LATERAL (VALUES (class.oid, 'vacuum_truncate'), (class.reltoastrelid, 'toast.vacuum_truncate')) AS part (relation, option)
+    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option, ', '))
+    FROM pg_class AS class LEFT JOIN pg_class AS toast ON toast.oid = class.reltoastrelid, LATERAL (
+      SELECT class.oid, 'vacuum_truncate = off'
+      UNION ALL
+      SELECT toast.oid, 'toast.vacuum_truncate = off'
+      UNION ALL
+      -- Autovacuum applies the table's settings to its TOAST table only while that has none of its own.
+      SELECT toast.oid, 'toast.' || inherited FROM unnest(class.reloptions) AS inherited
+      WHERE toast.reloptions IS NULL AND inherited ~ '^(log_)?autovacuum_(?!analyze)') AS part (relation, option)
       JOIN pg_class AS stored ON stored.oid = part.relation
     WHERE class.oid IN (SELECT kept UNION SELECT outbox_home.outbox_parked_table(kept) UNION SELECT relid FROM pg_partition_tree(kept))
       AND class.relkind = 'r' AND pg_has_role(class.relowner, 'USAGE')
@@ -1014,8 +1020,7 @@ BEGIN
   -- Records where a replacement begins, so that its connector notices if it is recreated or advanced in the meantime.
   UPDATE outbox_home.outbox_slots AS known SET relay_lsn = s.confirmed_flush_lsn
   FROM generate_series(0, shards - 1) AS shard JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
-  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND NOT only_without_marks
-    AND outbox_home.outbox_awaits_connector(known.slot_name);
+  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND outbox_home.outbox_awaits_connector(known.slot_name);
 
   FOR outbox IN
     SELECT class.oid
@@ -1047,6 +1052,61 @@ $function$;
 
 COMMENT ON FUNCTION outbox_slot_made(name, name, boolean, integer) IS
   'Records which rows precede a new slot, so that they are not marked as published when it advances. If you create a slot without admin/3_slot.sql, call it right afterwards. For an existing slot, only_without_marks starts marking for outboxes that have joined it. Returns the number of outboxes.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+CREATE OR REPLACE FUNCTION outbox_set_relay(relay text, messages boolean DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS void
+LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+AS $function$
+#variable_conflict use_variable
+DECLARE
+  previous outbox_home.outbox_registry;
+  abandoned text[];
+BEGIN
+  PERFORM outbox_home.outbox_check_arguments('outbox_set_relay'::text, 1, outbox);
+  IF relay IN ('cdc', 'polling', 'switching', 'unknown') IS NOT TRUE THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'invalid_parameter_value',
+      MESSAGE = format('outbox_set_relay: expected cdc, polling, switching or unknown, found %L.', relay),
+      HINT = 'cdc is OutboxCdcSource. For Debezium''s own connector class, use unknown.';
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtextextended('org.outboxconnect.outbox_create', 0));
+  previous := outbox_home.outbox_entry(outbox);
+  IF previous.relay <> 'polling' AND (relay = 'polling' OR relay = 'switching' AND previous.relay = 'cdc' AND previous.retired_after IS NOT NULL)
+     AND EXISTS (SELECT FROM outbox_home.outbox_held AS held WHERE held.outbox_table = outbox) THEN
+    RAISE EXCEPTION USING
+      ERRCODE = 'object_not_in_prerequisite_state',
+      MESSAGE = format('%s has held or spilled events, which the polling relay would never send. Its relay was not changed.', outbox),
+      HINT = 'Let OutboxCdcSource deliver them, and retry or discard parked ones. If its slot is retired, run outboxctl recover first.';
+  END IF;
+  UPDATE outbox_home.outbox_registry AS entry
+  SET relay = relay,
+      relay_since = CASE WHEN entry.relay = relay THEN entry.relay_since ELSE now() END,
+      publication_entry = CASE WHEN relay IN ('cdc', 'switching') THEN entry.publication_entry END,
+      binary_payloads = entry.binary_payloads AND relay <> 'unknown',
+      -- Open transactions can still commit messages after the function has changed.
+      messages_until = CASE
+        WHEN messages THEN 'infinity'
+        WHEN messages IS NULL AND entry.relay = relay THEN entry.messages_until
+        ELSE least(entry.messages_until, now() + interval '1 day') END
+  WHERE entry.outbox_table = outbox;
+  PERFORM outbox_home.outbox_regenerate(outbox);
+
+  -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
+  abandoned := ARRAY(
+    SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
+    WHERE known.relay_cluster IS NOT NULL OR known.relay_lsn IS NOT NULL
+    GROUP BY shard.slot_name
+    HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
+  PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;
+  UPDATE outbox_home.outbox_slots SET relay_publication = NULL, relay_cluster = NULL, relay_lsn = NULL WHERE slot_name = ANY (abandoned);
+  DELETE FROM outbox_home.outbox_heartbeat WHERE slot_name = ANY (abandoned);
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
+  'Declares the relay of an outbox and regenerates its write functions. With `polling` or `switching`, every event stays in the table. `messages => true` declares that the relay reads logical decoding messages. The connectors of this project register themselves, but only this call ends `switching`.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$

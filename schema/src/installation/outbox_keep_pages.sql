@@ -11,9 +11,15 @@ DECLARE
   command text;
 BEGIN
   FOR command IN
-    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option || ' = off', ', '))
-    FROM pg_class AS class,
-      LATERAL (VALUES (class.oid, 'vacuum_truncate'), (class.reltoastrelid, 'toast.vacuum_truncate')) AS part (relation, option)
+    SELECT format('ALTER TABLE %s SET (%s)', class.oid::regclass, string_agg(option, ', '))
+    FROM pg_class AS class LEFT JOIN pg_class AS toast ON toast.oid = class.reltoastrelid, LATERAL (
+      SELECT class.oid, 'vacuum_truncate = off'
+      UNION ALL
+      SELECT toast.oid, 'toast.vacuum_truncate = off'
+      UNION ALL
+      -- Autovacuum applies the table's settings to its TOAST table only while that has none of its own.
+      SELECT toast.oid, 'toast.' || inherited FROM unnest(class.reloptions) AS inherited
+      WHERE toast.reloptions IS NULL AND inherited ~ '^(log_)?autovacuum_(?!analyze)') AS part (relation, option)
       JOIN pg_class AS stored ON stored.oid = part.relation
     WHERE class.oid IN (SELECT kept UNION SELECT outbox_home.outbox_parked_table(kept) UNION SELECT relid FROM pg_partition_tree(kept))
       AND class.relkind = 'r' AND pg_has_role(class.relowner, 'USAGE')

@@ -19,8 +19,7 @@ BEGIN
   -- Records where a replacement begins, so that its connector notices if it is recreated or advanced in the meantime.
   UPDATE outbox_home.outbox_slots AS known SET relay_lsn = s.confirmed_flush_lsn
   FROM generate_series(0, shards - 1) AS shard JOIN pg_replication_slots AS s ON s.slot_name = outbox_home.outbox_shard_name(slot::text, shards, shard)
-  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND NOT only_without_marks
-    AND outbox_home.outbox_awaits_connector(known.slot_name);
+  WHERE known.slot_name = s.slot_name AND known.relay_lsn IS NULL AND outbox_home.outbox_awaits_connector(known.slot_name);
 
   FOR outbox IN
     SELECT class.oid

@@ -39,7 +39,7 @@ BEGIN
   -- Once OutboxCdcSource has left a slot, its records would make the slot look skipped or stalled.
   abandoned := ARRAY(
     SELECT shard.slot_name FROM outbox_home.outbox_shards AS shard JOIN outbox_home.outbox_slots AS known USING (slot_name)
-    WHERE known.relay_cluster IS NOT NULL
+    WHERE known.relay_cluster IS NOT NULL OR known.relay_lsn IS NOT NULL
     GROUP BY shard.slot_name
     HAVING bool_or(shard.outbox_table = outbox) AND bool_and(shard.relay IN ('polling', 'unknown')));
   PERFORM outbox_home.outbox_end_copying(slot) FROM unnest(abandoned) AS slot;

@@ -42,8 +42,12 @@ public final class RecordIds {
    * Different values share that UUID, so an inbox may be asked for it, but must never record it.
    */
   public static @Nullable UUID truncatedUuid(@Nullable Header header) {
-    UUID parsed = parse(header);
-    return header == null || parsed == null || hasUsualGroups(header.value()) ? null : parsed;
+    boolean isIrregular =
+        header != null
+            && header.value() != null
+            && header.value().length == UUID_LENGTH
+            && !hasUsualGroups(header.value());
+    return isIrregular ? parse(header) : null;
   }
 
   private static boolean hasUsualGroups(byte[] text) {

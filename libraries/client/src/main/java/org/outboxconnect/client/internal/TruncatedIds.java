@@ -3,10 +3,11 @@ package org.outboxconnect.client.internal;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
+import java.util.List;
 import java.util.UUID;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.InboxOutcome;
+import org.outboxconnect.client.internal.jdbc.ManagedSavepoint;
 
 /**
  * Recognizes a record that an earlier release has applied under {@link RecordIds#truncatedUuid}.
@@ -21,10 +22,18 @@ public final class TruncatedIds {
    */
   public static boolean isRecorded(Inbox inbox, Connection connection, UUID id)
       throws SQLException {
-    Savepoint before = connection.setSavepoint();
+    if (Backend.of(connection) instanceof StandardBackend) {
+      // After a rollback to a savepoint, InnoDB would lock the gap until the handler commits.
+      boolean isNew = inbox.record(connection, id) == InboxOutcome.FIRST_TIME;
+      if (isNew) {
+        inbox.remove(connection, List.of(id));
+      }
+      return !isNew;
+    }
+    ManagedSavepoint before = ManagedSavepoint.set(connection);
     InboxOutcome outcome = inbox.record(connection, id);
-    connection.rollback(before);
-    connection.releaseSavepoint(before);
+    before.rollBack();
+    before.release();
     return outcome == InboxOutcome.DUPLICATE;
   }
 

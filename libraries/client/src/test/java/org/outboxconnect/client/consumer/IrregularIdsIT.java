@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.outboxconnect.client.internal.RecordIds;
 
 /** Foreign IDs that resemble a UUID, and of which {@code UUID.fromString} drops digits. */
 @Tag("extended")
@@ -48,6 +49,20 @@ class IrregularIdsIT {
     assertThat(scene.effects()).containsExactly(OTHER);
     assertThat(stack.query("SELECT message_id FROM inbox"))
         .doesNotContain(UUID.fromString(OTHER).toString());
+  }
+
+  @Test
+  void should_skip_such_a_redelivery_when_a_function_derives_the_identity() throws SQLException {
+    UUID former = RecordIds.ofKey(scene.topic(), UUID.fromString(EARLY) + " key");
+    stack.execute(
+        "INSERT INTO inbox (consumer, message_id) VALUES ('%s', '%s')"
+            .formatted(scene.name(), former));
+    send(EARLY, OTHER);
+
+    scene.start(scene.builder().idFunction(message -> message.id() + " " + message.key()));
+    scene.awaitCommitted(2);
+
+    assertThat(scene.effects()).containsExactly(OTHER);
   }
 
   private void send(String... ids) {

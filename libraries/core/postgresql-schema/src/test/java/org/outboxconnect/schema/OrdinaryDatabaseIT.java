@@ -53,6 +53,10 @@ class OrdinaryDatabaseIT {
         "outbox(_parked|_copies|_heartbeat|_held|_fallback)?|(chosen|later|daily).*|inbox_(p[0-9]+|default|attempt)";
     assertThat(database.texts(TRUNCATED.formatted(emptying)))
         .containsExactly("chosen", "outbox_fallback", "outbox_held", "outbox_held toast");
+    assertThat(
+            database.texts(
+                "SELECT unnest(reloptions) FROM pg_class WHERE oid = (SELECT reltoastrelid FROM pg_class WHERE relname = 'outbox_copies')"))
+        .contains("autovacuum_vacuum_scale_factor=0.05");
   }
 
   @ParameterizedTest
@@ -120,9 +124,25 @@ class OrdinaryDatabaseIT {
   }
 
   @Test
-  void should_record_a_second_gap_when_a_new_slot_is_recreated_before_its_connector_starts()
-      throws Exception {
+  void should_record_no_gap_when_debeziums_class_takes_the_new_slot() throws Exception {
     loseFirstSlot();
+    SchemaScripts.ADMIN.apply(database.admin());
+    database.run("SELECT outbox_set_relay('unknown')");
+    write(1);
+
+    database.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_lsn())");
+
+    assertThat(database.texts("SELECT outbox_slot_skip('outbox')")).containsExactly("null");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void should_record_a_second_gap_when_a_new_slot_is_recreated_before_its_connector_starts(
+      boolean wasScriptInterrupted) throws Exception {
+    loseFirstSlot();
+    if (wasScriptInterrupted) {
+      database.run(NEW_SLOT);
+    }
     SchemaScripts.ADMIN.apply(database.admin());
     database.run("SELECT outbox_clear_gap('outbox')");
     write(1);

@@ -296,7 +296,7 @@ public final class InstallCommand extends Subcommand {
           "Without --connect, no connector gets the password. Change it there too, and restart the connector.");
     }
     boolean isFirstRelay = deployment == null ? !hasLogin && !target.inUse() : creates;
-    boolean preparesStart = isFirstRelay && hasEventTriggers(context.database());
+    boolean preparesStart = isFirstRelay && mayRefuseDdl(context.database(), deployment != null);
     if (deployment == null
         ? (adoption.isRequested() || preparesStart) && isFirstRelay && wouldCarryBytes(target)
         : creates && deployment.carriesBytes()) {
@@ -395,10 +395,20 @@ public final class InstallCommand extends Subcommand {
         .allMatch(each -> each.model().transform("OutboxMessage").isPresent());
   }
 
-  /** Whether an event trigger could refuse the DDL with which a relay registers. */
-  private static boolean hasEventTriggers(PostgresDatabase database) throws SQLException {
+  /**
+   * Whether an event trigger could refuse the DDL with which a relay registers. If install does not
+   * create the connector, another kind of relay may follow, so only a trigger that can raise an
+   * error counts, and not one that merely audits.
+   */
+  private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
+      throws SQLException {
     return database.holds(
-        "SELECT true FROM pg_event_trigger WHERE evtenabled <> 'D' AND starts_with(evtevent, 'ddl_command') AND (evttags IS NULL OR evttags && '{CREATE FUNCTION, COMMENT}')");
+        """
+        SELECT true FROM pg_event_trigger JOIN pg_proc ON pg_proc.oid = evtfoid
+        WHERE evtenabled <> 'D' AND starts_with(evtevent, 'ddl_command') AND (evttags IS NULL OR evttags && '{CREATE FUNCTION, COMMENT}')
+          AND (? OR prosrc ~* '[[:<:]]raise(?![[:space:]]+(debug|log|info|notice|warning))')
+        """,
+        knowsRelay);
   }
 
   private List<Rendered> render(Target target, Map<String, String> defaults) {

@@ -65,6 +65,17 @@ class RestrictedDatabaseIT {
   }
 
   @Test
+  void should_not_declare_a_relay_because_of_a_trigger_that_only_audits() throws Exception {
+    shop.run(
+        "CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE LOG 'ddl'; END $$",
+        "CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit()");
+
+    shop.ctl().withoutConnect().run("install", "--yes").exits(0);
+
+    assertThat(shop.texts("SELECT relay FROM outbox_status")).containsExactly("unknown");
+  }
+
+  @Test
   void should_show_the_message_of_a_trigger_that_refuses_the_ddl() throws Exception {
     shop.installSchema();
     allowDdlOnlyToMigrations();

@@ -50,15 +50,9 @@ public final class RecordReader {
 
   /** Decodes a record. This never throws: an invalid record is {@link Received.Unreadable}. */
   public Received read(ConsumerRecord<byte[], byte[]> raw) {
-    RecordPosition position = new RecordPosition(raw.topic(), raw.partition(), raw.offset());
     UUID eventId = eventId(raw);
-    InboxMessage message =
-        InboxMessage.ofRecord(
-            eventId == null ? positionOf(raw) : eventId,
-            position,
-            raw.key(),
-            raw.value(),
-            texts(raw.headers()));
+    InboxMessage message = messageOf(raw, eventId == null ? positionOf(raw) : eventId);
+    RecordPosition position = message.position();
     String chosen;
     try {
       chosen = idFunction.idOf(message);
@@ -85,7 +79,7 @@ public final class RecordReader {
     boolean wasUnreadable =
         !Arrays.equals(raw.key(), message.key() == null ? null : message.key().getBytes(UTF_8))
             || (!message.isText() && !message.isTombstone());
-    UUID truncated = chosen == null ? truncatedIdentity(raw, eventId) : null;
+    UUID truncated = truncatedIdentity(raw, eventId, chosen);
     if (truncated != null) {
       UUID former = inbox.idFor(truncated, message.headers());
       return new Received.WithMessage(raw, message, inboxId, former, former);
@@ -94,12 +88,34 @@ public final class RecordReader {
         raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual, null);
   }
 
-  /** The {@link #identity} of earlier releases, if they dropped digits of the record's ID. */
+  /** The identity that earlier releases gave the record, if they dropped digits of its ID. */
   private @Nullable UUID truncatedIdentity(
-      ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId) {
-    if (identifyBy == IdentifyBy.TOPIC_EVENT_ID_OR_POSITION) {
+      ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId, @Nullable String chosen) {
+    if (chosen == null && identifyBy == IdentifyBy.TOPIC_EVENT_ID_OR_POSITION) {
       return RecordIds.ofTruncatedEvent(raw.topic(), raw.headers());
     }
+    UUID truncated = truncatedEventId(raw, eventId);
+    if (chosen == null || truncated == null) {
+      return truncated;
+    }
+    String formerlyChosen;
+    try {
+      formerlyChosen = idFunction.idOf(messageOf(raw, truncated));
+    } catch (RuntimeException e) {
+      return null; // then an earlier release has not applied it either
+    }
+    return formerlyChosen == null || formerlyChosen.equals(chosen)
+        ? null
+        : RecordIds.ofKey(raw.topic(), formerlyChosen);
+  }
+
+  private static InboxMessage messageOf(ConsumerRecord<byte[], byte[]> raw, UUID id) {
+    RecordPosition position = new RecordPosition(raw.topic(), raw.partition(), raw.offset());
+    return InboxMessage.ofRecord(id, position, raw.key(), raw.value(), texts(raw.headers()));
+  }
+
+  private static @Nullable UUID truncatedEventId(
+      ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId) {
     for (String name : List.of(HeaderNames.ID, HeaderNames.EVENT_ID)) {
       Header header = raw.headers().lastHeader(name);
       UUID truncated = RecordIds.truncatedUuid(header);

@@ -104,6 +104,7 @@ class CancellationIT {
   private ConfigurableApplicationContext start() {
     Map<String, Object> properties = shop.propertiesOfExample();
     properties.put("outbox.relay.enabled", false);
+    properties.put("outbox.lock-aggregates", true); // a second statement, soon with a generic plan
     properties.put("spring.kafka.listener.auto-startup", false);
     properties.put("spring.r2dbc.pool.initial-size", 4);
     properties.put("spring.r2dbc.pool.max-size", 4);

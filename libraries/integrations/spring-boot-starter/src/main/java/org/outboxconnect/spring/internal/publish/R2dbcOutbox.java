@@ -38,11 +38,14 @@ final class R2dbcOutbox implements ReactiveOutbox {
   private static final String TRANSACTION_ID = "SELECT pg_catalog.pg_current_xact_id()::text";
   private static final String ENDED = "outbox_transaction_has_ended";
 
-  /** Gives the first parameter in the expected transaction. In any other, the cast fails. */
+  /**
+   * Gives the first parameter in the expected transaction. In any other, the cast fails. Its text
+   * includes a parameter, or the planner could evaluate it for a generic plan.
+   */
   private static final String FIRST_PARAMETER =
-      "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%d THEN $1::text[] ELSE pg_catalog.concat('"
+      "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%1$d THEN $1::text[] ELSE ('"
           + ENDED
-          + "')::text[] END)";
+          + " ' || $%1$d)::text[] END)";
 
   private final ConnectionFactory connections;
   private final Events converter;
