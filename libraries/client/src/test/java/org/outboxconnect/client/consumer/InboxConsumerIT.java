@@ -12,6 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
@@ -175,23 +176,27 @@ class InboxConsumerIT {
     scene.send("a", "2");
     scene.send(twice, "a", "1 later");
     scene.flush();
-    List<String> outcomes = new CopyOnWriteArrayList<>();
+    AtomicInteger applied = new AtomicInteger();
+    AtomicInteger skipped = new AtomicInteger();
     InboxListener listener =
         new InboxListener() {
           @Override
           public void applied(int firstTime, int duplicates, Duration took) {
-            outcomes.add(firstTime + " " + duplicates);
+            applied.addAndGet(firstTime);
+            skipped.addAndGet(duplicates);
           }
         };
     scene.start(scene.builder().listener(listener));
     scene.awaitCommitted(4);
     assertThat(scene.effects()).containsExactly("1", "2");
-    assertThat(outcomes).containsExactly("2 2");
+    assertThat(applied).hasValue(2);
+    assertThat(skipped).hasValue(2);
 
     Map<String, Object> newGroup = scene.kafka();
     newGroup.put("group.id", scene.name() + "-again");
     scene.start(scene.builder().name(scene.name()).kafka(newGroup).listener(listener));
-    Wait.require("the second reading", Scene.PATIENCE, () -> outcomes.contains("0 4"));
+    Wait.require("the second reading", Scene.PATIENCE, () -> skipped.get() == 6);
+    assertThat(applied).hasValue(2);
     assertThat(scene.effects()).containsExactly("1", "2");
 
     newGroup.put("group.id", scene.name() + "-control");

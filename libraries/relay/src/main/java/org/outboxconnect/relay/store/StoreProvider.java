@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 public interface StoreProvider {
 
   /**
+   * Returns the store at a URL; empty if the URL is for another provider.
+   *
    * @param user null if the URL or the driver supplies it; the same applies to the password
    * @param instance the name that operators see for this relay
    */

@@ -129,6 +129,8 @@ public interface StoreSession extends AutoCloseable {
   record Share(int index, int count) {}
 
   /**
+   * What the relay asks a store to read.
+   *
    * @param retries events to read again, whatever the exclusions say
    * @param limit the maximum number of new events, which may be 0
    * @param known events to exclude, because they are in flight or parked
@@ -166,6 +168,8 @@ public interface StoreSession extends AutoCloseable {
   }
 
   /**
+   * The result of a read.
+   *
    * @param retries the requested retries that are still unpublished
    * @param isLast whether there are no further new events
    * @param heldBack events that the query holds back, and that the store wants to {@link #hold}

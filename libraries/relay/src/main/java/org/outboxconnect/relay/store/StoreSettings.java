@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
+ * The settings that a store needs from its relay.
+ *
  * @param table the outbox, as the user wrote it
  * @param sessionTimeout how long a frozen relay keeps its buckets
  * @param listens whether the store signals commits

@@ -7,6 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
+ * A problem that {@code outbox_status} reports.
+ *
  * @param code the identifier for programs; a newer schema can have codes that this version lacks
  * @param text the cause and the manual repair, for people
  */

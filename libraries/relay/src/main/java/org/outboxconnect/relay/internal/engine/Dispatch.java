@@ -43,6 +43,8 @@ final class Dispatch {
   }
 
   /**
+   * Sends the rows of one batch.
+   *
    * @param probes events that are sent although their topics or partitions are suspended
    */
   void send(List<EventRow> rows, List<Event> probes) throws StoreException, InterruptedException {

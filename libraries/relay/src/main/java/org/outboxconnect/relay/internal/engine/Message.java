@@ -11,6 +11,8 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.SendTimes;
 
 /**
+ * An event that is ready to be sent.
+ *
  * @param payload the payload as it is stored, which the format decodes
  * @param original the key and the first headers, if a Kafka producer has written the event
  * @param timestampExpiry see {@link SendTimes#expiry}

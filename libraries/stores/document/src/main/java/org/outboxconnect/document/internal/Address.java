@@ -8,6 +8,8 @@ import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
+ * The address of a document store.
+ *
  * @param url the URL without the parameter {@code retentionDays}
  * @param retention the value of {@code retentionDays}; null if it is absent
  */

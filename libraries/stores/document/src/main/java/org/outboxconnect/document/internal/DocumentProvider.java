@@ -28,6 +28,8 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
   }
 
   /**
+   * Returns a supplier of clients for an address.
+   *
    * @param timeout the time limit of one operation
    * @throws IllegalArgumentException if the address is invalid
    */

@@ -106,6 +106,8 @@ public interface EventCollection extends Definition {
   List<String> entries();
 
   /**
+   * Replaces the state and changes entries, unless the state has changed since it was read.
+   *
    * @param state the new state, with a version one above the one that was read
    * @param entries the changed entries by name; an empty string deletes one
    * @return false if nothing was stored because of a concurrent change

@@ -16,6 +16,8 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
+ * An event as a document store holds it.
+ *
  * @param key the key by which its collection finds it
  * @param bucket {@link #NOT_PENDING} unless it waits for the relay
  * @param isHeld whether only a rescan lists it

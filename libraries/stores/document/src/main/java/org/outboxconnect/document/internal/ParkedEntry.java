@@ -10,6 +10,8 @@ import org.outboxconnect.contract.internal.Line;
 import org.outboxconnect.relay.store.Parked;
 
 /**
+ * The stored record of a parked event.
+ *
  * @param key the key of its {@link Item}
  */
 record ParkedEntry(

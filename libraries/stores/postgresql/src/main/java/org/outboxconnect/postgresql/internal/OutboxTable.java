@@ -8,6 +8,8 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
+ * The names of an outbox table and of the objects that belong to it.
+ *
  * @param oid the table's OID, which names its locks and notifications
  * @param name the table
  * @param sequence the sequence that numbers its positions; null if there is none

@@ -76,6 +76,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
+   * Runs some work with the administrative interface of one outbox.
+   *
    * @param table the outbox's name, as it is written in SQL
    */
   public static <T> T withOutbox(
