@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.JavaCommand;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -61,7 +62,8 @@ final class DyingConsumer {
             .handler(
                 (connection, message) -> {
                   handle(connection, message, name);
-                  Thread.sleep(isParallel ? 50 : 0);
+                  LockSupport.parkNanos(
+                      Duration.ofMillis(isParallel ? 50 : 0).toNanos()); // its work
                 });
     if (isParallel) {
       builder.parallelKeys(4);

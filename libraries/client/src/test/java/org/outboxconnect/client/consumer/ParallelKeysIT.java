@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +110,64 @@ class ParallelKeysIT {
     assertThat(scene.parked()).isEmpty();
     assertThat(scene.attempts()).isEmpty();
     assertThat(consumer.state().waitingPartitions()).isEmpty();
+  }
+
+  @Test
+  void should_retry_a_record_while_an_earlier_one_of_another_key_waits() {
+    send("down", "refused");
+    send("once", "fails once");
+    send("once", "behind");
+    send("bad", "throws");
+
+    scene.start(
+        parallel()
+            .attempts(3)
+            .handler(
+                (connection, message) -> {
+                  handle(connection, message);
+                  if (message.value().equals("fails once") && callsOf("fails once") == 1) {
+                    throw new IllegalStateException();
+                  }
+                }));
+    scene.awaitEffects(2);
+    await("its retries", () -> callsOf("throws") == 3);
+    int waits = callsOf("refused");
+    await("ten more waits", () -> callsOf("refused") > waits + 10);
+
+    assertThat(scene.effects()).containsExactly("fails once", "behind");
+    assertThat(callsOf("throws")).isEqualTo(3);
+    assertThat(scene.attempts()).isEmpty();
+    assertThat(scene.parked()).isEmpty();
+  }
+
+  @Test
+  void should_run_the_keys_in_parallel_again_after_an_outage_has_failed_them_all() {
+    IntStream.range(0, 200).forEach(i -> scene.send("k" + i, "refused"));
+    scene.flush();
+    Set<String> failed = ConcurrentHashMap.newKeySet();
+    AtomicInteger running = new AtomicInteger();
+    AtomicInteger most = new AtomicInteger();
+    scene.start(
+        parallel()
+            .handler(
+                (connection, message) -> {
+                  failed.add(message.key());
+                  handle(connection, message);
+                  most.accumulateAndGet(running.incrementAndGet(), Math::max);
+                  try (Statement work = connection.createStatement()) {
+                    work.execute("SELECT pg_sleep(0.02)");
+                  } finally {
+                    running.decrementAndGet();
+                  }
+                }));
+    await("a failure of each key", () -> failed.size() == 200 && calls.size() > 220);
+
+    isDown.set(false);
+    scene.awaitCommitted(200);
+
+    assertThat(most).hasValue(4);
+    assertThat(scene.effects()).hasSize(200);
+    assertThat(scene.parked()).isEmpty();
   }
 
   @Test

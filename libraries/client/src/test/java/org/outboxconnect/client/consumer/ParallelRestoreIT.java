@@ -150,10 +150,13 @@ class ParallelRestoreIT {
     scene.awaitEffects(3);
     List<String> schemas =
         inboxes == Inboxes.OF_TENANTS ? List.of("north", "south") : List.of("public");
-    StringBuilder undo = new StringBuilder("DELETE FROM effect WHERE scene = '%1$s';");
+    StringBuilder undo =
+        new StringBuilder("DELETE FROM effect WHERE scene = '%s';".formatted(scene.name()));
     schemas.forEach(
-        schema -> undo.append("DELETE FROM " + schema + ".inbox WHERE consumer = '%1$s';"));
-    stack.execute(undo.toString().formatted(scene.name()));
+        schema ->
+            undo.append(
+                "DELETE FROM %s.inbox WHERE consumer = '%s';".formatted(schema, scene.name())));
+    stack.execute(undo.toString());
     assertThat(scene.effects()).isEmpty();
   }
 

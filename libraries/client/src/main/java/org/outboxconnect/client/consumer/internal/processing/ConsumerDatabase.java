@@ -4,6 +4,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.OutboxException;
@@ -20,6 +21,7 @@ import org.outboxconnect.client.internal.RunningStatement;
 import org.outboxconnect.client.internal.SqlStates;
 import org.outboxconnect.client.internal.TestResets;
 import org.outboxconnect.client.internal.Transactions;
+import org.outboxconnect.contract.internal.Causes;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 import org.outboxconnect.contract.internal.tracing.Scope;
 
@@ -261,6 +263,16 @@ final class ConsumerDatabase {
     }
   }
 
+  /** A pool reports its timeout with this exception, although an outage can cause that too. */
+  private String poolHint(Throwable failure) {
+    boolean mayBePool =
+        Causes.of(failure, SQLTransientConnectionException.class).findAny().isPresent();
+    return mayBePool && settings.parallelKeys() > 1
+        ? ". [Hint: if the database is reachable, the pool may be too small. It needs %d connections for %d parallel keys]"
+            .formatted(settings.parallelKeys() + 1, settings.parallelKeys())
+        : "";
+  }
+
   private void backOff(Throwable failure, int failures) {
     boolean conflict = SqlStates.isConflict(failure);
     if (conflict) {
@@ -268,9 +280,10 @@ final class ConsumerDatabase {
     } else {
       LOG.log(
           Level.WARNING,
-          "Retrying a transaction of the inbox consumer (failure {0}): {1}",
+          "Retrying a transaction of the inbox consumer (failure {0}): {1}{2}",
           failures,
-          Failures.describe(failure));
+          Failures.describe(failure),
+          poolHint(failure));
     }
     settings.report(listener -> listener.databaseTrouble(failures, failure));
     stop.pause(

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
@@ -24,7 +25,8 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  *
  * <ul>
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Its transaction
- *       writes only its inbox row. A failure blocks its key, and is not counted.
+ *       writes only its inbox row. A failure blocks its key, and is not counted. The record can
+ *       then be retried ahead, so that it need not wait for the records of other keys.
  *   <li>In a <em>turn</em>, once {@code inbox_progress} has passed all earlier records of its
  *       partition. A turn counts attempts, can make a dead letter, and advances {@code
  *       inbox_progress}. Only one turn runs at a time.
@@ -52,9 +54,15 @@ final class KeyScheduler<R> {
 
   enum Mode {
     AHEAD,
+    /** A record that has failed ahead runs ahead again. */
+    RETRY_AHEAD,
     TURN,
     /** The turn of a record that was in flight during a crash. Nothing runs beside it. */
-    TURN_ALONE
+    TURN_ALONE;
+
+    boolean isAhead() {
+      return this == AHEAD || this == RETRY_AHEAD;
+    }
   }
 
   /** How a record has finished that ran ahead. */
@@ -112,6 +120,17 @@ final class KeyScheduler<R> {
   private final Set<TopicPartition> draining = new HashSet<>();
   private int assigned = 1;
   private int running;
+  private int runningRetries;
+
+  /**
+   * How many retries may run ahead at once. Each success adds one, and each failure halves the
+   * number. Retries thus take one thread during an outage, and all of them soon after it.
+   */
+  private int maxRetries = 1;
+
+  /** Whether the last record that started ahead was a retry. Retries and new records alternate. */
+  private boolean wasRetry;
+
   private boolean isTurnTaken;
   private boolean isTurnAlone;
 
@@ -171,6 +190,12 @@ final class KeyScheduler<R> {
         || (isBelow(window, 0.9)
             && window.readyCount() < READY_PER_THREAD * threads
             && !window.isBehindInterrupted(window.position()));
+  }
+
+  /** Whether a partition has used up its share while its lowest record waits. */
+  boolean isFullBehindWaitingRecord(TopicPartition partition) {
+    PartitionWindow<R> window = windows.get(partition);
+    return window != null && window.isBlocked() && !isBelow(window, 0.9);
   }
 
   private boolean isBelow(PartitionWindow<R> window, double partOfShare) {
@@ -237,10 +262,27 @@ final class KeyScheduler<R> {
       window.startTurn(lowest);
       return started(window, lowest, isAlone ? Mode.TURN_ALONE : Mode.TURN);
     }
+    return wasRetry ? nextReady().or(() -> nextRetry(now)) : nextRetry(now).or(this::nextReady);
+  }
+
+  private Optional<Task<R>> nextReady() {
+    return nextAhead(PartitionWindow::startReady, Mode.AHEAD);
+  }
+
+  private Optional<Task<R>> nextRetry(long now) {
+    return runningRetries < maxRetries
+        ? nextAhead(window -> window.startRetry(now), Mode.RETRY_AHEAD)
+        : Optional.empty();
+  }
+
+  private Optional<Task<R>> nextAhead(
+      Function<PartitionWindow<R>, @Nullable Entry<R>> start, Mode mode) {
     for (PartitionWindow<R> window : windows.values()) {
-      Entry<R> entry = draining.contains(window.partition) ? null : window.startReady();
+      Entry<R> entry = draining.contains(window.partition) ? null : start.apply(window);
       if (entry != null) {
-        return started(window, entry, Mode.AHEAD);
+        wasRetry = mode == Mode.RETRY_AHEAD;
+        runningRetries += wasRetry ? 1 : 0;
+        return started(window, entry, mode);
       }
     }
     return Optional.empty();
@@ -280,13 +322,29 @@ final class KeyScheduler<R> {
   /** Ends a task that ran ahead, and has committed. */
   void finished(Task<R> task, Outcome outcome) {
     release(task.mode);
+    if (task.mode == Mode.RETRY_AHEAD) {
+      maxRetries = Math.min(threads, maxRetries + 1);
+    }
     task.window.finish(task.entry, outcome);
   }
 
   /** Ends a task that ran ahead, and has failed. Its key waits for the record's turn. */
   void failed(Task<R> task) {
-    release(task.mode);
+    releaseFailed(task.mode);
     task.window.block(task.entry);
+  }
+
+  /** Like {@link #failed(Task)}, but the record runs ahead again unless its turn comes first. */
+  void failed(Task<R> task, long retryAt) {
+    releaseFailed(task.mode);
+    task.window.blockUntil(task.entry, retryAt);
+  }
+
+  private void releaseFailed(Mode mode) {
+    release(mode);
+    if (mode == Mode.RETRY_AHEAD) {
+      maxRetries = Math.max(1, maxRetries / 2);
+    }
   }
 
   /**
@@ -308,7 +366,7 @@ final class KeyScheduler<R> {
   /** Ends a task that has neither finished nor failed, so that it can run again. */
   void abandoned(Task<R> task) {
     release(task.mode);
-    if (task.mode == Mode.AHEAD) {
+    if (task.mode.isAhead()) {
       task.window.requeue(task.entry);
     } else {
       task.window.block(task.entry);
@@ -317,7 +375,9 @@ final class KeyScheduler<R> {
 
   private void release(Mode mode) {
     running--;
-    if (mode != Mode.AHEAD) {
+    if (mode == Mode.RETRY_AHEAD) {
+      runningRetries--;
+    } else if (!mode.isAhead()) {
       isTurnTaken = false;
       isTurnAlone = false;
     }

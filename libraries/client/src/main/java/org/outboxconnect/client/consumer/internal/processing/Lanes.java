@@ -1,5 +1,6 @@
 package org.outboxconnect.client.consumer.internal.processing;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -7,6 +8,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -40,6 +42,7 @@ final class Lanes {
   private final long origin = System.nanoTime();
   private final Lane redriveLane;
   private final RequestedRetries retries;
+  private final FailuresAhead failuresAhead;
 
   /** The partitions whose dead letters are redriven as soon as the turn is free. */
   private Set<TopicPartition> toRedrive = Set.of();
@@ -57,6 +60,7 @@ final class Lanes {
     }
     redriveLane = new Lane(shared, topic);
     retries = new RequestedRetries(shared.settings(), redriveLane.database, redriveLane.stop);
+    failuresAhead = new FailuresAhead(shared);
     all.addAll(idle);
     all.add(redriveLane);
     AtomicInteger number = new AtomicInteger();
@@ -157,7 +161,7 @@ final class Lanes {
       start(
           lane,
           Set.of(task.partition()),
-          () -> task.mode() == KeyScheduler.Mode.AHEAD ? runAhead(lane, task) : runTurn(lane, task),
+          () -> task.mode().isAhead() ? runAhead(lane, task) : runTurn(lane, task),
           () -> scheduler.abandoned(task));
     }
   }
@@ -210,15 +214,31 @@ final class Lanes {
         scheduler.finished(task, outcome);
       };
     } catch (HandlerFailure failure) {
-      return () -> {
-        // A later record tries again in its turn, when the cause may have passed. A partly
-        // committed one must not, because that would repeat the committed part.
-        if (scheduler.isLowestUnfinished(task) || failure.isPartlyCommitted()) {
-          pending.failure = failure;
-        }
-        scheduler.failed(task);
-      };
+      return afterFailure(task, failure);
     }
+  }
+
+  private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
+    Pending pending = task.record();
+    // The turn of the lowest record logs its failure, and asks the failure policy.
+    boolean isLowest = ask(current -> current.isLowestUnfinished(task));
+    Optional<Duration> backoff =
+        isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
+    if (!isLowest) {
+      failuresAhead.log(pending.record, failure);
+    }
+    return () -> {
+      // A later record calls the handler again in its turn, when the cause may have passed. A
+      // partly committed one must not, because that would repeat the committed part.
+      if (isLowest || failure.isPartlyCommitted()) {
+        pending.failure = failure;
+      }
+      if (backoff.isPresent()) {
+        scheduler.failed(task, now() + backoff.get().toNanos());
+      } else {
+        scheduler.failed(task);
+      }
+    };
   }
 
   private Runnable runTurn(Lane lane, Task<Pending> task) {

@@ -40,6 +40,7 @@ final class ParallelProcessor implements Processor {
   private static final Logger LOG = System.getLogger(ParallelProcessor.class.getName());
   private static final Duration PASS_INTERVAL = Duration.ofMillis(100);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration FULL_WARNING_INTERVAL = Duration.ofMinutes(1);
   private static final Duration POLL_WHILE_RUNNING = Duration.ofMillis(10);
   private static final Duration POLL_WHILE_WAITING = Duration.ofMillis(50);
 
@@ -48,6 +49,7 @@ final class ParallelProcessor implements Processor {
   private final InboxRows rows;
   private final Lanes lanes;
   private volatile long passDueAt = System.nanoTime();
+  private volatile long fullWarningDueAt = System.nanoTime();
   private long checkDueAt = System.nanoTime();
 
   /** What the last batch has reported, to notice when a turn has advanced a partition. */
@@ -136,6 +138,7 @@ final class ParallelProcessor implements Processor {
                     Received::partition,
                     Collectors.mapping(
                         record -> arrivalOf(record, begun.parked()), Collectors.toList())));
+    List<TopicPartition> recovering = new ArrayList<>();
     lanes.change(
         scheduler -> {
           for (Progress row : begun.previous()) {
@@ -145,12 +148,22 @@ final class ParallelProcessor implements Processor {
               continue;
             }
             if (!open.containsKey(partition)) {
+              if (row.interrupted()) {
+                recovering.add(partition);
+              }
               scheduler.open(
                   partition, own.get(0).offset(), batch.checkpoint(partition), interrupted(row));
             }
             batch.continueAt(partition, scheduler.add(partition, own, batch.position(partition)));
           }
         });
+    if (!recovering.isEmpty()) {
+      LOG.log(
+          Level.WARNING,
+          "Inbox consumer [{0}] runs the unfinished records of {1} one at a time, because the previous process ended or failed while it had them. While one of them waits, its whole partition waits",
+          settings.name(),
+          recovering);
+    }
     if (begun.anyParked()) {
       lanes.redriveIfDue(assigned);
     }
@@ -306,9 +319,25 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public Duration pauseOf(TopicPartition partition) {
-    return lanes.ask(scheduler -> scheduler.wantsRecords(partition))
-        ? Duration.ZERO
-        : POLL_WHILE_WAITING;
+    if (lanes.ask(scheduler -> scheduler.wantsRecords(partition))) {
+      return Duration.ZERO;
+    }
+    if (lanes.ask(scheduler -> scheduler.isFullBehindWaitingRecord(partition))) {
+      warnOfFullPartition(partition);
+    }
+    return POLL_WHILE_WAITING;
+  }
+
+  private void warnOfFullPartition(TopicPartition partition) {
+    long now = System.nanoTime();
+    if (now - fullWarningDueAt >= 0) {
+      fullWarningDueAt = now + FULL_WARNING_INTERVAL.toNanos();
+      LOG.log(
+          Level.WARNING,
+          "Inbox consumer [{0}] reads no further records of {1}, because it has read as far as it may beyond a record that waits. The other keys of that partition now wait too",
+          settings.name(),
+          partition);
+    }
   }
 
   @Override

@@ -9,9 +9,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
@@ -29,7 +31,7 @@ final class PartitionWindow<R> {
   private enum State {
     /** It may run as soon as the earlier records of its key have finished. */
     QUEUED,
-    /** It may only run in a turn, as the partition's lowest record. */
+    /** It waits for its turn as the partition's lowest record, or for a retry before that. */
     NEEDS_TURN,
     RUNNING,
     FINISHED
@@ -43,6 +45,7 @@ final class PartitionWindow<R> {
     private final long bytes;
     private State state;
     private long dueAt = Long.MIN_VALUE;
+    private long retryAt;
     private boolean hasAttempts;
     private boolean hasRow;
 
@@ -78,6 +81,13 @@ final class PartitionWindow<R> {
   /** The queued records that are the first of their key. */
   private final Queue<Entry<R>> ready =
       new PriorityQueue<>(Comparator.comparingLong(e -> e.offset));
+
+  /**
+   * The records that have failed ahead and may run ahead again, in the order in which they are due.
+   */
+  private final NavigableSet<Entry<R>> retries =
+      new TreeSet<>(
+          Comparator.<Entry<R>>comparingLong(e -> e.retryAt).thenComparingLong(e -> e.offset));
 
   /** The records without a key share the key null. */
   private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
@@ -191,6 +201,26 @@ final class PartitionWindow<R> {
     return entry;
   }
 
+  /**
+   * Starts a record whose retry is due. Returns null if there is none. The lowest unfinished record
+   * is left to its turn, which counts its attempts.
+   */
+  @Nullable Entry<R> startRetry(long now) {
+    while (!retries.isEmpty() && retries.first().retryAt <= now) {
+      Entry<R> entry = requireNonNull(retries.pollFirst());
+      if (!isLowestUnfinished(entry)) {
+        entry.state = State.RUNNING;
+        return entry;
+      }
+    }
+    return null;
+  }
+
+  /** Whether the lowest unfinished record waits for its turn. */
+  boolean isBlocked() {
+    return !rest.isEmpty() && rest.getFirst().state == State.NEEDS_TURN;
+  }
+
   List<R> predecessorsOf(Entry<R> entry) {
     return List.copyOf(keyOf(entry).predecessors);
   }
@@ -207,6 +237,7 @@ final class PartitionWindow<R> {
   }
 
   void startTurn(Entry<R> entry) {
+    retries.remove(entry);
     entry.state = State.RUNNING;
   }
 
@@ -257,6 +288,13 @@ final class PartitionWindow<R> {
     entry.state = State.NEEDS_TURN;
   }
 
+  /** Like {@link #block}, but lets the record run ahead again if its turn has not come by then. */
+  void blockUntil(Entry<R> entry, long retryAt) {
+    block(entry);
+    entry.retryAt = retryAt;
+    retries.add(entry);
+  }
+
   /** Makes the lowest record wait for its next turn. */
   void postpone(Entry<R> entry, long dueAt, boolean hasAttempts) {
     block(entry);
@@ -267,7 +305,7 @@ final class PartitionWindow<R> {
     }
   }
 
-  /** Undoes {@link #startReady}. */
+  /** Undoes {@link #startReady} or {@link #startRetry}. */
   void requeue(Entry<R> entry) {
     entry.state = State.QUEUED;
     ready.add(entry);

@@ -14,6 +14,9 @@ final class Pending {
   /** A failure that the record's next turn has to count, instead of calling the handler. */
   @Nullable HandlerFailure failure;
 
+  /** How often it has failed while it ran ahead. These failures are not stored. */
+  int failuresAhead;
+
   /** Whether it has been postponed, so that its attempts are counted before they run. */
   boolean isRetry;
 

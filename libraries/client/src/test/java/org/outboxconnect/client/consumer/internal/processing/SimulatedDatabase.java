@@ -133,6 +133,7 @@ final class SimulatedDatabase {
             && now >= record.event().failsUntil());
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
   static void require(boolean condition, String message, Object... arguments) {
     if (!condition) {
       throw new AssertionError(message.formatted(arguments));

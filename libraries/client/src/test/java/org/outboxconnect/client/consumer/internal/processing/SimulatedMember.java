@@ -95,7 +95,7 @@ final class SimulatedMember {
         lanes.size() < 2 || lanes.stream().noneMatch(lane -> lane.task.mode() == Mode.TURN_ALONE),
         "An interrupted record runs beside another");
     require(
-        lanes.stream().filter(lane -> lane.task.mode() != Mode.AHEAD).count() < 2,
+        lanes.stream().filter(lane -> !lane.task.mode().isAhead()).count() < 2,
         "Two turns run at once");
   }
 
@@ -104,7 +104,7 @@ final class SimulatedMember {
       lanes.remove(lane);
       lane.report.run();
     } else {
-      lane.report = lane.task.mode() == Mode.AHEAD ? runAhead(lane) : runTurn(lane);
+      lane.report = lane.task.mode().isAhead() ? runAhead(lane) : runTurn(lane);
       database.keep();
     }
   }
@@ -121,7 +121,9 @@ final class SimulatedMember {
         && !world.has(SchedulerDefect.OMITS_THE_CHECK_OF_THE_PREDECESSORS)) {
       return restored(lane);
     } else if (!callHandler(record)) {
-      return () -> scheduler.failed(task);
+      return world.random.nextInt(4) == 0
+          ? () -> scheduler.failed(task)
+          : () -> scheduler.failed(task, world.now + world.random.nextInt(50));
     } else if (isBehind(task.partition(), task.checkpoint())
         && !world.has(SchedulerDefect.OMITS_THE_CHECK_OF_THE_CHECKPOINT)) {
       return restored(lane);

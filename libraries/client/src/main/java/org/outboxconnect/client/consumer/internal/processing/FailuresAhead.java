@@ -1,0 +1,72 @@
+package org.outboxconnect.client.consumer.internal.processing;
+
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import org.outboxconnect.client.consumer.FailureAction;
+import org.outboxconnect.client.consumer.internal.Failures;
+import org.outboxconnect.client.consumer.internal.Received;
+import org.outboxconnect.client.consumer.internal.Settings;
+
+/**
+ * Handles the failures of records that run before they are the lowest of their partition. Such a
+ * failure counts no attempt, and makes no dead letter. Thread-safe.
+ */
+final class FailuresAhead {
+
+  private static final Logger LOG = System.getLogger(FailuresAhead.class.getName());
+
+  /** An outage fails thousands of records, so at most one is logged in this time. */
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
+
+  private final Settings settings;
+  private final Outages outages;
+  private long logDueAt = System.nanoTime();
+  private int unlogged;
+
+  FailuresAhead(Shared shared) {
+    this.settings = shared.settings();
+    this.outages = shared.outages();
+  }
+
+  /** Returns when the record may run ahead again, or empty if it has to wait for its turn. */
+  Optional<Duration> backoff(Pending pending, HandlerFailure failure) {
+    pending.failuresAhead++;
+    if (failure.unreadable().isPresent() || failure.isPartlyCommitted()) {
+      return Optional.empty();
+    }
+    FailureAction action = outages.action(pending.readable(), failure);
+    boolean retries =
+        action == FailureAction.WAIT
+            || (action == FailureAction.RETRY && pending.failuresAhead < settings.attempts());
+    return retries
+        ? Optional.of(settings.backoff().after(pending.failuresAhead))
+        : Optional.empty();
+  }
+
+  /** Logs a failure, unless another one has just been logged. */
+  void log(Received record, HandlerFailure failure) {
+    int others;
+    synchronized (this) {
+      if (System.nanoTime() - logDueAt < 0) {
+        unlogged++;
+        return;
+      }
+      logDueAt = System.nanoTime() + LOG_INTERVAL.toNanos();
+      others = unlogged;
+      unlogged = 0;
+    }
+    LOG.log(
+        Level.WARNING,
+        "%s has failed, and its key waits. No attempt is counted while an earlier record of its partition is unfinished%s: %s%s"
+            .formatted(
+                record.position(),
+                others == 0
+                    ? ""
+                    : " (%d more such failures since the last message)".formatted(others),
+                Failures.locate(failure.reason()),
+                Failures.trace(record)),
+        settings.failures().loggable(failure.reason()));
+  }
+}
