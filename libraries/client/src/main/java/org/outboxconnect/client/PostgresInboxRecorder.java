@@ -21,7 +21,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
 
   private static final String MIGRATIONS = "schema/migrations/inbox";
   private static final String GRANT =
-      "GRANT INSERT, SELECT ON inbox to the role of this connection";
+      "GRANT INSERT, SELECT ON inbox to the role of this connection, and USAGE on its schema";
   private static final String ONE_TABLE =
       "if the database should have only an inbox table, call record or apply for each message instead";
   private static final String INSERT = "INSERT INTO inbox (consumer, message_id) VALUES (?, ?)";

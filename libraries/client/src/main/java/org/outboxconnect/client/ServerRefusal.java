@@ -130,7 +130,7 @@ final class ServerRefusal {
   private UnsupportedPayloadException unsupportedTopic(
       int index, String topic, boolean acceptsNone) {
     return new UnsupportedPayloadException(
-        "Cannot %s: the outbox does not accept topic [%s], because %s (SQLSTATE %s). %s [Hint: run outboxctl install --connect URL --explicit-topics with all topics; for an embedded relay, set explicit.topics]"
+        "Cannot %s: the outbox does not accept topic [%s], because %s (SQLSTATE %s). %s [Hint: run outboxctl install --connect URL --explicit-topics with all topics of this outbox, and with its --schema if the database has several; for an embedded relay, set explicit.topics]"
             .formatted(
                 call.what(),
                 topic,
@@ -269,7 +269,7 @@ final class ServerRefusal {
         switch (state) {
           case "42501" ->
               server.filter(ServerError::isFromPolicy).isPresent()
-                  ? "change the table's row-level security policy, which refuses this row"
+                  ? "change the table's row-level security policy, which refuses this row. If the table has no policy, run outboxctl doctor, which prints how to disable row-level security"
                   : call.grant();
           case "26000", "42P05" ->
               "behind PgBouncer in transaction mode, add prepareThreshold=0 to the JDBC URL";

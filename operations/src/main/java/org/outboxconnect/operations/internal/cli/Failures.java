@@ -3,16 +3,30 @@ package org.outboxconnect.operations.internal.cli;
 import static java.util.Objects.requireNonNullElse;
 
 import java.sql.SQLException;
+import java.util.List;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.outboxconnect.contract.internal.InvalidInputException;
+import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /** Translates the exceptions of libraries into messages and exit codes. */
 public final class Failures {
+
+  /** The system views that our commands and functions read, and that a DBA may have revoked. */
+  private static final List<String> SYSTEM_VIEWS =
+      List.of(
+          "pg_stat_activity",
+          "pg_locks",
+          "pg_prepared_xacts",
+          "pg_replication_slots",
+          "pg_publication_tables");
+
+  private static final Pattern SYSTEM_VIEW = Pattern.compile(String.join("|", SYSTEM_VIEWS));
 
   private Failures() {}
 
@@ -57,6 +71,14 @@ public final class Failures {
     if (state.matches("08...|28...|3D000|53300|57P0.")) {
       return CommandException.unreachable(
           "Cannot reach the database: " + message, "check --url, the PG* variables and ~/.pgpass");
+    }
+    if (state.equals("42501") && hint.isEmpty() && SYSTEM_VIEW.matcher(message).find()) {
+      return CommandException.refused(
+          message,
+          "this system view was revoked from PUBLIC. Have a superuser run `GRANT SELECT ON %s TO %s`. The outbox's roles need such grants too: once they exist, run `outboxctl doctor`, which prints those"
+              .formatted(
+                  String.join(", ", SYSTEM_VIEWS),
+                  Sql.identifier(context.database().url().user())));
     }
     return CommandException.refused(
         message,

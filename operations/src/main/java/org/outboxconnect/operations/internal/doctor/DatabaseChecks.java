@@ -182,7 +182,9 @@ final class DatabaseChecks {
         database.url().database(),
         String.join(", and ", reasons),
         WAITING,
-        LeftoverSlot.remedy(context).orElse("run `outboxctl install --connect URL`"));
+        LeftoverSlot.remedy(context)
+            .orElse(
+                "run `outboxctl install --connect URL`. If an installation has failed half-way, repeat its command instead, with all its options"));
   }
 
   private String remedy(Outbox outbox, String usual) throws SQLException {

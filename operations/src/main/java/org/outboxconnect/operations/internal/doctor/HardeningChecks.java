@@ -36,6 +36,15 @@ record HardeningChecks(PostgresDatabase database, Report report) {
       ORDER BY 1
       """;
 
+  private static final String INBOX_WITHOUT_POLICY =
+      """
+      SELECT format('ALTER TABLE %s.%I DISABLE ROW LEVEL SECURITY', relnamespace::regnamespace, relname)
+      FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE nspname = ? AND relname IN ('inbox', 'inbox_progress', 'inbox_attempt', 'inbox_parked')
+        AND relrowsecurity AND NOT EXISTS (SELECT FROM pg_policy WHERE polrelid = pg_class.oid)
+      ORDER BY 1
+      """;
+
   void systemViews() throws SQLException {
     List<String> grants = database.query(MISSING_GRANTS, row -> row.getString(1));
     if (!grants.isEmpty()) {
@@ -43,6 +52,16 @@ record HardeningChecks(PostgresDatabase database, Report report) {
           "catalog-denied",
           "The outbox roles may not read some of PostgreSQL's system views. Writers then store copies or fallback rows that may be needless, and the connector, recovery and cleanup can fail. [Hint: as a superuser, run `%s`]"
               .formatted(String.join("; ", grants)));
+    }
+  }
+
+  void inboxRowSecurity(String schema) throws SQLException {
+    List<String> commands = database.query(INBOX_WITHOUT_POLICY, row -> row.getString(1), schema);
+    if (!commands.isEmpty()) {
+      report.advise(
+          "row-security",
+          "%d of the inbox's tables have row-level security without a policy, so only their owner can consume events. Their grants already limit who reads them. [Hint: run `%s`, and exempt the schema from the event trigger that enables it]"
+              .formatted(commands.size(), String.join("; ", commands)));
     }
   }
 

@@ -58,6 +58,7 @@ final class InboxChecks {
     if (schema.isEmpty()) {
       return;
     }
+    new HardeningChecks(database, report).inboxRowSecurity(schema.get());
     // Use the search path if the client library does not accept the schema's name. The consumers of
     // such an inbox rely on the search path too.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));

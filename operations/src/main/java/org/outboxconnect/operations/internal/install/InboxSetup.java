@@ -67,7 +67,8 @@ final class InboxSetup {
     return isTaken ? Optional.empty() : home;
   }
 
-  void plan(Plan plan, Migrations migrations) throws SQLException {
+  /** Plans the inbox and its grants. A consumer that is a housekeeper too may prune the inbox. */
+  void plan(Plan plan, Migrations migrations, List<String> housekeepers) throws SQLException {
     migrations.plan(plan);
     for (String role : consumers) {
       plan.sql(
@@ -79,6 +80,13 @@ final class InboxSetup {
               GRANT SELECT, INSERT, UPDATE, DELETE ON %1$s.inbox_progress, %1$s.inbox_attempt, %1$s.inbox_parked TO %2$s;
               """
                       .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
+      if (housekeepers.contains(role)) {
+        plan.sql(
+            "Allow %s to prune the inbox".formatted(role),
+            List.of(
+                "GRANT UPDATE, DELETE ON %s.inbox TO %s;"
+                    .formatted(Sql.identifier(migrations.schema()), Sql.identifier(role))));
+      }
     }
   }
 

@@ -59,7 +59,8 @@ public final class InstallCommand extends Subcommand {
   @Option(
       names = "--housekeeper",
       paramLabel = "ROLE",
-      description = "An existing role that may clean up, and retry or discard parked events.")
+      description =
+          "An existing role that may clean up, and retry or discard parked events. If it is a --consumer too, it may also prune the inbox.")
   private List<String> housekeepers = new ArrayList<>();
 
   @Option(
@@ -130,11 +131,14 @@ public final class InstallCommand extends Subcommand {
     if (outbox != null && outbox.hasStatus() && !correctRegistry(context, outbox, path)) {
       return ExitCode.OK;
     }
+    if (outbox != null) {
+      warnOfOtherInstallations(plan, outbox);
+    }
     Migrations inboxes = inbox.find(context, outbox);
     Backups backups = new Backups(plan);
     if (inboxes != null) {
       requireInboxPrivileges(context.database(), inboxes);
-      inbox.plan(plan, inboxes);
+      inbox.plan(plan, inboxes, housekeepers);
       backups.planInbox(inboxes, inbox.consumers, union(writers, inserters, inbox.consumers));
       context.database().text("SELECT set_config('search_path', ?, false)", path);
     }
@@ -149,6 +153,19 @@ public final class InstallCommand extends Subcommand {
       throw setup.refusal(applied);
     }
     return applied && setup != null ? report(context, setup.target) : ExitCode.OK;
+  }
+
+  /**
+   * Names the installation that was chosen among several. This is only a warning, because a script
+   * must keep working when another service installs its outbox.
+   */
+  private static void warnOfOtherInstallations(Plan plan, Migrations chosen) throws SQLException {
+    List<String> homes = Migrations.homes(plan.context().database(), SchemaScripts.OUTBOX);
+    if (plan.context().schema().isEmpty() && homes.size() > 1) {
+      plan.warn(
+          "The database has outboxes in the schemas %s, and this command works on the one in %s. [Hint: for another service's outbox, add --schema]"
+              .formatted(homes, chosen.schema()));
+    }
   }
 
   /**
@@ -204,7 +221,7 @@ public final class InstallCommand extends Subcommand {
             || adoption.isRequested()
             || copyAfter != null
             || !writers.isEmpty()
-            || !housekeepers.isEmpty()
+            || !inbox.consumers.containsAll(housekeepers)
             || !inserters.isEmpty())) {
       throw CommandException.usage(
           "--inbox-only installs no outbox", "use --inbox to install both");

@@ -52,6 +52,19 @@ final class ServerCheck {
           "Role [%s] lacks REPLICATION, which it needs to create the slot"
               .formatted(database.url().user()),
           "have a DBA grant it or run the output of --print-sql, or use --relay polling");
+      if (!database.holds(
+          "SELECT true FROM pg_publication WHERE starts_with(pubname, ?)",
+          target.planned().publication())) {
+        require(
+            database,
+            "has_database_privilege(current_database(), 'CREATE')",
+            "Role [%s] may not create a publication in this database"
+                .formatted(database.url().user()),
+            "have the database's owner run `%s`"
+                .formatted(
+                    database.text(
+                        "SELECT format('GRANT CREATE ON DATABASE %I TO %I', current_database(), current_user)")));
+      }
       int missing = target.planned().shards() - target.planned().slots(database, "true").size();
       require(
           database,

@@ -101,11 +101,13 @@ class RestrictedDatabaseIT {
         """,
         "CREATE EVENT TRIGGER secure ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION secure()");
 
-    assertThat(install(shop.ctl(), "").exits(1).err())
+    assertThat(install(shop.ctl(), "--inbox").exits(1).err())
         .contains("BYPASSRLS")
         .doesNotContain("REPLICATION");
 
-    shop.run(command(shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE"));
+    shop.run(command(shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE public.outbox"));
+    shop.run(command(shop.ctl().withoutKafka().run("doctor").text(), "ALTER TABLE public.inbox"));
+    assertThat(shop.texts("SELECT relname FROM pg_class WHERE relrowsecurity")).isEmpty();
     install(shop.ctl(), "").exits(0);
     write(1);
     shop.records(shop.topic(), 1);
@@ -121,6 +123,62 @@ class RestrictedDatabaseIT {
     shop.run(command(shop.ctl().run("doctor").text(), "GRANT SELECT ON pg_stat_activity"));
 
     assertThat(shop.ctl().run("doctor").text()).doesNotContain("pg_stat_activity");
+  }
+
+  @Test
+  void should_lead_an_administrator_through_the_grants_that_a_hardened_database_needs()
+      throws Exception {
+    String admin = shop.name() + "_admin";
+    shop.run(
+        "CREATE ROLE %s LOGIN CREATEROLE REPLICATION PASSWORD 'secret'".formatted(admin),
+        "CREATE SCHEMA outbox_connect AUTHORIZATION " + admin,
+        "REVOKE SELECT ON pg_stat_activity, pg_locks, pg_replication_slots FROM PUBLIC");
+    Ctl ctl = Ctl.PLAIN.with("OUTBOXCTL_URL", shop.url(admin, "secret"));
+    String[] install = {"install", "--yes", "--schema=outbox_connect"};
+
+    shop.run(command(ctl.run(install).exits(1).err(), "GRANT SELECT"));
+    shop.run(command(ctl.run(install).exits(1).err(), "GRANT CREATE ON DATABASE"));
+    assertThat(shop.texts("SELECT tablename FROM pg_tables WHERE schemaname = 'outbox_connect'"))
+        .isEmpty();
+    assertThat(ctl.run(install).exits(1).err()).contains("outboxctl doctor");
+    shop.run(command(ctl.run("doctor").text(), "GRANT SELECT ON pg_locks"));
+
+    ctl.run(install).exits(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--inbox", "--inbox-only"})
+  void should_let_a_consumer_prune_only_if_it_is_a_housekeeper(String option) throws Exception {
+    String other = shop.name() + "_other";
+    shop.run("CREATE ROLE " + shop.name(), "CREATE ROLE " + other);
+
+    shop.ctl()
+        .withoutConnect()
+        .run(
+            "install",
+            "--yes",
+            option,
+            "--consumer",
+            shop.name(),
+            "--consumer",
+            other,
+            "--housekeeper",
+            shop.name())
+        .exits(0);
+
+    shop.run("SET ROLE " + shop.name(), "SELECT inbox_prune_until(now(), '-infinity', 10)");
+    assertThat(shop.texts("SELECT has_table_privilege('%s', 'inbox', 'DELETE')".formatted(other)))
+        .containsExactly("f");
+  }
+
+  @Test
+  void should_say_which_of_two_installations_it_changes() throws Exception {
+    Ctl ctl = shop.ctl().withoutConnect();
+    ctl.run("install", "--yes", "--relay=polling", "--schema=outbox_connect").exits(0);
+    ctl.run("install", "--yes", "--relay=polling", "--schema=billing").exits(0);
+
+    assertThat(ctl.run("install", "--yes").exits(0).text())
+        .contains("works on the one in outbox_connect", "add --schema");
   }
 
   @Test

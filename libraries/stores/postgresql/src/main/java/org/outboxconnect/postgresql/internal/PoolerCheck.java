@@ -21,7 +21,7 @@ final class PoolerCheck {
   private static final Problem EMBEDDED =
       new Problem(
           Problem.HOST,
-          "Found a pooler that shares server sessions. The relay needs its own session to hold its locks. [Hint: give the relay the URL of the server or its direct endpoint, in Spring Boot with outbox.relay.url; the application may keep using the pooler]");
+          "Found a pooler that shares server sessions. The relay needs its own session to hold its locks. [Hint: give the relay the URL of the server or its direct endpoint, in Spring Boot with outbox.relay.url, or with outbox.jdbc-url in a reactive service; the application may keep using the pooler]");
 
   /** How often the backends are compared. A busy pooler can return the same backend by chance. */
   private static final int ROUNDS = 5;

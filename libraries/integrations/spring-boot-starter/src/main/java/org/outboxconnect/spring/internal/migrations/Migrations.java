@@ -55,6 +55,7 @@ public final class Migrations implements InitializingBean {
 
   private final boolean runsRelay;
   private boolean isRequested = true;
+  private List<String> topics = List.of();
   private volatile boolean isOtherDatabase;
   private volatile boolean hasChangedOutbox;
 
@@ -72,6 +73,12 @@ public final class Migrations implements InitializingBean {
     this.isInboxOptional = isInboxOptional;
     this.dataSource = dataSource;
     this.properties = properties;
+  }
+
+  /** Sets the topics that a connector has to accept, for the command that installs one. */
+  public Migrations withTopics(List<String> explicitTopics) {
+    topics = List.copyOf(explicitTopics);
+    return this;
   }
 
   /**
@@ -293,12 +300,20 @@ public final class Migrations implements InitializingBean {
         "outboxctl install --url ADMIN_URL --schema "
             + TerminalText.shellWord(String.valueOf(session.get("home")));
     if (scripts == SchemaScripts.INBOX) {
-      return command + " --inbox-only --consumer " + role;
+      return command + " --inbox-only --consumer %1$s --housekeeper %1$s".formatted(role);
     }
     return command
         + " --writer %1$s --housekeeper %1$s".formatted(role)
-        + (runsRelay ? " --relay polling --db-user " + role : " --connect CONNECT_URL")
+        + (runsRelay
+            ? " --relay polling --db-user " + role
+            : " --connect CONNECT_URL" + topicsOption())
         + (properties.getMigrations().isInbox() ? " --inbox --consumer " + role : "");
+  }
+
+  private String topicsOption() {
+    return topics.isEmpty()
+        ? ""
+        : " --explicit-topics " + TerminalText.shellWord(String.join(",", topics));
   }
 
   private static boolean isNameTaken(SQLException failure) {

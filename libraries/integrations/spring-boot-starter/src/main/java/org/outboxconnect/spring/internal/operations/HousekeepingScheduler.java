@@ -145,7 +145,7 @@ final class HousekeepingScheduler implements SmartLifecycle {
         LOG.warn(
             ("Housekeeping (%s) failed, so old rows will accumulate. [Hint: see the cause. The"
                     + " application's role needs %s in this database, the owner role for a partitioned"
-                    + " outbox, and the privileges in docs/guides/consuming.md to prune the inbox;"
+                    + " outbox, and UPDATE and DELETE on the table inbox to prune it. To grant them, give outboxctl install that role as both --housekeeper and --consumer;"
                     + " or set outbox.housekeeping.enabled=false and schedule it elsewhere]")
                 .formatted(task.name(), Installations.role("housekeeper")),
             e);

@@ -24,6 +24,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -51,7 +52,14 @@ public final class OperationsAutoConfiguration {
   Migrations outboxMigrations(
       DataSource dataSource, OutboxProperties properties, Environment environment) {
     return new Migrations(
-        dataSource, properties, listsTopics(environment), RelayProperties.isEmbedded(environment));
+            dataSource,
+            properties,
+            listsTopics(environment),
+            RelayProperties.isEmbedded(environment))
+        .withTopics(
+            Binder.get(environment)
+                .bind("outbox.kafka.topics", Bindable.listOf(String.class))
+                .orElse(List.of()));
   }
 
   /**
