@@ -22,7 +22,7 @@ import org.outboxconnect.stack.process.WorkFolder;
 import org.outboxconnect.testing.RequiredTool;
 
 /** Whoever could run pg_dump before the installation can afterwards, or is told the grant. */
-@Tag("ci")
+@Tag("extended")
 @RequiredTool("pg_dump")
 class BackupsIT {
 
@@ -105,7 +105,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_not_grant_when_the_shared_roles_have_another_writer() throws Exception {
     shop.run("DO $$ BEGIN CREATE ROLE outbox_writer; EXCEPTION WHEN duplicate_object THEN END $$");
     String other = login("billing");
@@ -119,7 +118,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_end_the_owners_grant_when_a_second_writer_joins() throws Exception {
     install("--relay polling --schema outbox_connect --writer " + shop.name());
     String billing = login("billing");
@@ -138,7 +136,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_report_a_second_writer_that_was_granted_by_hand() throws Exception {
     install("--relay polling --writer " + shop.name());
 
@@ -152,7 +149,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_keep_the_grant_of_a_backup_role_through_an_upgrade() throws Exception {
     String backup = login("backup");
     try (Connection connection = shop.dataSource().getConnection()) {
@@ -175,7 +171,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_let_the_owner_dump_again_after_its_schema_was_reset() throws Exception {
     install("--relay polling --writer " + shop.name());
     shop.run("DROP SCHEMA public CASCADE", "CREATE SCHEMA public AUTHORIZATION " + shop.name());
@@ -186,7 +181,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_let_an_administrator_restore_without_a_superuser() throws Exception {
     shop.run("ALTER ROLE %s CREATEROLE CREATEDB".formatted(shop.name()));
     asOwner(shop)
@@ -201,7 +195,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_name_the_repair_after_a_restore_without_owners() throws Exception {
     shop.run("ALTER ROLE %s CREATEROLE CREATEDB".formatted(shop.name()));
     asOwner(shop).run("install", "--yes", "--relay=polling").exits(0);
@@ -217,7 +210,6 @@ class BackupsIT {
   }
 
   @Test
-  @Tag("extended")
   void should_refuse_at_once_an_administrator_who_cannot_give_replication() throws Exception {
     shop.run("ALTER ROLE %s CREATEROLE REPLICATION".formatted(shop.name()));
     String[] install = {"install", "--yes", "--name", shop.name(), "--schema=outbox_connect"};

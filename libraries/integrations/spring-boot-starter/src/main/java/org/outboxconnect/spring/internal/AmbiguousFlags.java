@@ -15,13 +15,11 @@ final class AmbiguousFlags {
 
   private record Flag(String property, Predicate<String> isOn) {}
 
-  private static final Predicate<String> UNLESS_FALSE = text -> !text.equalsIgnoreCase("false");
-
   private static final Flag RELAY = new Flag("outbox.relay.enabled", Boolean::parseBoolean);
   private static final List<Flag> OTHERS =
       List.of(
-          new Flag("outbox.housekeeping.enabled", UNLESS_FALSE),
-          new Flag("management.health.outbox.enabled", UNLESS_FALSE));
+          new Flag("outbox.housekeeping.enabled", AmbiguousFlags::isNotFalse),
+          new Flag("management.health.outbox.enabled", AmbiguousFlags::isNotFalse));
 
   private AmbiguousFlags() {}
 
@@ -46,5 +44,9 @@ final class AmbiguousFlags {
               "%1$s is [%2$s], which the starter reads as %3$s. [Hint: set %1$s=%4$s, without a trailing space]"
                   .formatted(flag.property, text, !meant, meant));
     }
+  }
+
+  private static boolean isNotFalse(String text) {
+    return !text.equalsIgnoreCase("false");
   }
 }
