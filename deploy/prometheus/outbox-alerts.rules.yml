@@ -41,7 +41,7 @@ groups:
         expr: |-
           max without (instance, pod) (
             label_replace(
-              {__name__=~"outbox_slot_wal_status|outbox_slot_time_to_exhaustion_seconds|outbox_slot_headroom_bytes|outbox_canary_waiting_seconds|outbox_canary_arrival_waiting_seconds|outbox_server_archiver_failing|outbox_monitor_probe_success|outbox_connector_state|outbox_connector_task_state"},
+              {__name__=~"outbox_slot_wal_status|outbox_slot_time_to_exhaustion_seconds|outbox_slot_headroom_bytes|outbox_canary_waiting_seconds|outbox_canary_arrival_waiting_seconds|outbox_server_archiver_failing|outbox_monitor_probe_success|outbox_monitor_exhaustion_warning_seconds|outbox_monitor_exhaustion_critical_seconds|outbox_connector_state|outbox_connector_task_state"},
               "metric", "$1", "__name__", "(.+)"
             )
           )
@@ -63,6 +63,14 @@ groups:
         expr: subject:outbox_finding_severity:held{finding="oldest_unpublished_too_old"} == 3
         labels: {severity: critical}
         annotations: *OutboxOldestUnpublishedTooOld
+      - alert: OutboxNoRelay
+        expr: subject:outbox_finding_severity:held{finding="no_relay"} >= 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Delivery has stopped: no relay polls {{ $labels.schema }}.{{ $labels.table }} on {{ $labels.server }}'
+          description: 'Events wait until a relay starts.'
+          runbook_url: docs/runbooks/OutboxNoRelay.md
       - alert: OutboxPublishErrors
         expr: subject:outbox_finding_severity:held{finding="publish_errors"} >= 2
         labels: {severity: warning}
@@ -210,7 +218,13 @@ groups:
           description: 'The Debezium connector advances the slot, but its filters or its publication exclude the outbox table.'
           runbook_url: docs/runbooks/OutboxConnectorSkipsOutbox.md
       - alert: OutboxSlotExhaustion
-        expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_time_to_exhaustion_seconds"}) < 86400
+        expr: |- # a monitor before 0.8.0 exports no threshold
+          max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_time_to_exhaustion_seconds"})
+          < on (server) group_left ()
+          (
+            max by (server) (subject:outbox_gauges:held{metric="outbox_monitor_exhaustion_warning_seconds"})
+            or group by (server) (subject:outbox_gauges:held) * 86400
+          )
         for: 15m
         labels: {severity: warning}
         annotations: &OutboxSlotExhaustion
@@ -218,7 +232,13 @@ groups:
           description: 'Undelivered events and the database are at risk. The slot is not catching up and is running out of WAL headroom.'
           runbook_url: docs/runbooks/OutboxSlotExhaustion.md
       - alert: OutboxSlotExhaustion
-        expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_time_to_exhaustion_seconds"}) < 14400
+        expr: |- # a monitor before 0.8.0 exports no threshold
+          max without (metric) (subject:outbox_gauges:held{metric="outbox_slot_time_to_exhaustion_seconds"})
+          < on (server) group_left ()
+          (
+            max by (server) (subject:outbox_gauges:held{metric="outbox_monitor_exhaustion_critical_seconds"})
+            or group by (server) (subject:outbox_gauges:held) * 14400
+          )
         for: 5m
         labels: {severity: critical}
         annotations: *OutboxSlotExhaustion
@@ -322,8 +342,8 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: 'Delivery has stopped: connector {{ $labels.connector }} on {{ $labels.server }} is paused or stopped'
-          description: 'Events wait until the connector is resumed.'
+          summary: 'Delivery has stopped: connector {{ $labels.connector }} on {{ $labels.server }} is paused, stopped or unassigned'
+          description: 'Events wait until the connector runs again.'
           runbook_url: docs/runbooks/OutboxConnectorStopped.md
       - alert: OutboxConnectorMissing
         expr: subject:outbox_finding_severity:held{finding="connector_missing"} >= 2
@@ -371,6 +391,14 @@ groups:
         expr: subject:outbox_finding_severity:held{finding="synchronous_standby"} == 3
         labels: {severity: critical}
         annotations: *OutboxSynchronousStandby
+      - alert: OutboxStandbyBlocksCommits
+        expr: subject:outbox_finding_severity:held{finding="standby_blocks_commits"} == 3
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'Commits on {{ $labels.server }} wait for a synchronous standby that is not streaming'
+          description: 'Every service that writes to this server hangs at its commit.'
+          runbook_url: docs/runbooks/OutboxStandbyBlocksCommits.md
       - alert: OutboxArchiverFailing
         expr: max without (metric) (subject:outbox_gauges:held{metric="outbox_server_archiver_failing"}) == 1
         for: 10m

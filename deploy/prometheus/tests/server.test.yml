@@ -34,6 +34,21 @@ tests:
           - {labels: '{alertname="OutboxSynchronousStandby",severity="warning"}', value: 1}
           - {labels: '{alertname="OutboxSynchronousStandby",severity="critical"}', value: 1}
       - {eval_time: 8m, expr: *firing, exp_samples: []}
+  - name: the only synchronous standby is down, and no relay polls an idle outbox
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_finding_severity{server="main",finding="standby_blocks_commits"}', values: 3 3 3 stale}
+      - {series: 'outbox_finding_severity{server="main",finding="no_relay",schema="public",table="outbox"}', values: 2 2 2 stale}
+    promql_expr_test:
+      - {eval_time: 0m, expr: *firing, exp_samples: []}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxNoRelay",severity="warning"}', value: 1}
+          - {labels: '{alertname="OutboxStandbyBlocksCommits",severity="critical"}', value: 1}
+      - {eval_time: 5m, expr: *firing, exp_samples: []}
   - name: the WAL directory is too large
     interval: 1m
     input_series:

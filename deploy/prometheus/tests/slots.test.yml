@@ -76,6 +76,30 @@ tests:
           - {labels: '{alertname="OutboxSlotExhaustion",severity="warning"}', value: 1}
           - {labels: '{alertname="OutboxSlotExhaustion",severity="critical"}', value: 1}
       - {eval_time: 28m, expr: *firing, exp_samples: []}
+  - name: the thresholds of exhaustion apply to the servers of the monitor that exports them
+    interval: 1m
+    input_series:
+      - *monitor
+      - *up
+      - {series: 'outbox_monitor_up{server="other"}', values: 1+0x40}
+      - {series: 'outbox_monitor_exhaustion_warning_seconds{server="main"}', values: 259200+0x40}
+      - {series: 'outbox_monitor_exhaustion_critical_seconds{server="main"}', values: 3600+0x40}
+      - {series: 'outbox_slot_time_to_exhaustion_seconds{server="main",slot="outbox"}', values: 200000+0x19 7200+0x9 3000+0x9}
+      - {series: 'outbox_slot_time_to_exhaustion_seconds{server="other",slot="outbox"}', values: 200000+0x40}
+    promql_expr_test:
+      - eval_time: 16m
+        expr: ALERTS{alertstate="firing"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="OutboxSlotExhaustion",alertstate="firing",severity="warning",server="main",slot="outbox"}', value: 1}
+      - eval_time: 29m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxSlotExhaustion",severity="warning"}', value: 1}
+      - eval_time: 36m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="OutboxSlotExhaustion",severity="warning"}', value: 1}
+          - {labels: '{alertname="OutboxSlotExhaustion",severity="critical"}', value: 1}
   - name: the connector is disconnected
     interval: 1m
     input_series:

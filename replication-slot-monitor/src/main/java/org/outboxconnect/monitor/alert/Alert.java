@@ -21,6 +21,12 @@ final class Alert {
   /** Polls with a finding before an alert fires, unless its kind fires immediately. */
   static final int POLLS_TO_FIRE = 2;
 
+  /**
+   * How long an outbox may have no relay before its alert fires. The restart of a service with an
+   * embedded relay takes less.
+   */
+  private static final Duration RELAY_RESTART = Duration.ofMinutes(1);
+
   /** Polls without a finding before an alert is resolved. */
   static final int POLLS_TO_RESOLVE = 3;
 
@@ -95,7 +101,7 @@ final class Alert {
 
   private Optional<Reason> reason(Instant at) {
     if (!isFiring()) {
-      return when(IMMEDIATE.contains(finding.kind()) || polls >= POLLS_TO_FIRE, Reason.NEW);
+      return when(hasLastedLongEnough(at), Reason.NEW);
     }
     if (BY_URGENCY.compare(finding, mostUrgentSent) > 0) {
       return Optional.of(Reason.ESCALATED);
@@ -105,6 +111,13 @@ final class Alert {
     }
     boolean another = pollsOfKind >= POLLS_TO_FIRE && !sentKinds.contains(finding.kind());
     return when(another, Reason.CHANGED);
+  }
+
+  private boolean hasLastedLongEnough(Instant at) {
+    if (finding.kind() == FindingKind.NO_RELAY) {
+      return Duration.between(since, at).compareTo(RELAY_RESTART) >= 0;
+    }
+    return IMMEDIATE.contains(finding.kind()) || polls >= POLLS_TO_FIRE;
   }
 
   private static Optional<Reason> when(boolean holds, Reason reason) {

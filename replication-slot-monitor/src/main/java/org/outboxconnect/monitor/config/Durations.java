@@ -1,18 +1,14 @@
 package org.outboxconnect.monitor.config;
 
-import static java.util.Objects.requireNonNull;
-
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.DurationText;
 
-/** Parses and formats durations such as {@code 500ms}, {@code 15s}, {@code 1d}, or in ISO 8601. */
+/**
+ * Parses and formats durations such as {@code 500ms}, {@code 15s}, {@code 1h30m}, or in ISO 8601.
+ */
 public final class Durations {
-
-  private static final Pattern NUMBER_AND_UNIT = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
 
   private static final Map<String, Duration> UNITS =
       Map.of(
@@ -26,16 +22,7 @@ public final class Durations {
 
   /** Parses a duration; null if the text is not one. */
   public static @Nullable Duration parse(String text) {
-    Matcher matcher = NUMBER_AND_UNIT.matcher(text);
-    if (matcher.matches()) {
-      return requireNonNull(UNITS.get(matcher.group(2)))
-          .multipliedBy(Long.parseLong(matcher.group(1)));
-    }
-    try {
-      return Duration.parse(text);
-    } catch (DateTimeException | ArithmeticException noDuration) {
-      return null;
-    }
+    return DurationText.parse(text).orElse(null);
   }
 
   /** Formats a duration in its shortest form. */

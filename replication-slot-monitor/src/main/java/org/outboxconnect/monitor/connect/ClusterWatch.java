@@ -1,5 +1,7 @@
 package org.outboxconnect.monitor.connect;
 
+import static java.util.Objects.requireNonNull;
+
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.net.http.HttpClient;
@@ -21,6 +23,7 @@ import org.outboxconnect.monitor.config.ConnectClusterConfig;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 import org.outboxconnect.monitor.sample.ConnectSample;
+import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.ServerSample;
@@ -46,6 +49,8 @@ final class ClusterWatch implements AutoCloseable {
   private final Map<String, Future<?>> pendingByServer = new HashMap<>();
   private final Map<String, Result> results = new ConcurrentHashMap<>();
   private final OffsetMatches matches;
+  private final Map<String, ServerSample> samples = new ConcurrentHashMap<>();
+  private final Map<String, OffsetSchedule> schedules = new HashMap<>();
   private volatile Discovery watched;
   private volatile String worker = "";
 
@@ -53,6 +58,7 @@ final class ClusterWatch implements AutoCloseable {
    * One poll of a connector.
    *
    * @param slot the connector's slot as configured, or else from the connector's settings
+   * @param earlierOffset the offset of an earlier poll if this one requested none; only for display
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -61,9 +67,26 @@ final class ClusterWatch implements AutoCloseable {
       @Nullable String slot,
       boolean polling,
       Reading<ConnectSample> reading,
+      @Nullable Lsn earlierOffset,
       boolean isAbsent,
       long started,
-      long ended) {}
+      long ended) {
+
+    /** The reading with the offset that was read last. */
+    Reading<ConnectSample> shown() {
+      Lsn offset = earlierOffset;
+      return offset == null
+          ? reading
+          : reading
+              .value()
+              .map(sample -> Reading.known(sample.withCommitted(offset)))
+              .orElse(reading);
+    }
+
+    @Nullable Lsn lastOffset() {
+      return shown().value().map(ConnectSample::committed).orElse(null);
+    }
+  }
 
   ClusterWatch(ConnectClusterConfig config, HttpClient http, Duration maxAge, InstantSource clock) {
     RestClient rest = new RestClient(http, config.urls(), config.login());
@@ -86,6 +109,7 @@ final class ClusterWatch implements AutoCloseable {
   /** Provides the slots with which the next poll of a server compares the connectors' offsets. */
   void compareWith(String server, ServerSample sample) {
     matches.see(server, sample);
+    samples.put(server, sample);
   }
 
   /** Starts polling a server's connectors, unless such a poll is in flight. */
@@ -141,18 +165,39 @@ final class ClusterWatch implements AutoCloseable {
   private void read(Connector connector) {
     String name = connector.name();
     long started = System.nanoTime();
-    Reading<ConnectSample> reading = guarded(() -> probe.read(name));
+    ServerSample sample = samples.get(connector.server());
+    OffsetSchedule schedule = schedules.computeIfAbsent(name, first -> new OffsetSchedule());
+    Result before = results.get(name);
+    String slotBefore = before == null ? null : before.slot();
+    boolean isDue = sample == null || slotBefore == null || schedule.isDue(sample, slotBefore);
+    Reading<ConnectSample> reading = guarded(() -> probe.read(name, isDue));
     boolean isAbsent =
         reading.whyUnknown().filter(Reason.FAILED::equals).isPresent()
             && guarded(() -> Reading.known(probe.isAbsent(name))).value().orElse(false);
     worker = probe.url();
     ConnectorSettings settings = probe.settings(name);
     String slot = connector.slot() == null ? settings.knownSlot() : connector.slot();
-    Result before =
-        results.put(
-            name,
-            new Result(
-                slot, settings.model().isPolling(), reading, isAbsent, started, System.nanoTime()));
+    boolean isRunning =
+        reading
+            .value()
+            .filter(found -> ConnectorProbe.isRunning(found.state(), found.tasks()))
+            .isPresent();
+    Lsn earlierOffset = null;
+    if (!isDue && isRunning) {
+      earlierOffset = requireNonNull(before).lastOffset();
+    } else if (sample != null && slot != null) {
+      schedule.record(sample, slot, reading.value().map(ConnectSample::committed).orElse(null));
+    }
+    results.put(
+        name,
+        new Result(
+            slot,
+            settings.model().isPolling(),
+            reading,
+            earlierOffset,
+            isAbsent,
+            started,
+            System.nanoTime()));
     if (before != null && before.reading().whyUnknown().equals(reading.whyUnknown())) {
       return;
     }
@@ -208,7 +253,7 @@ final class ClusterWatch implements AutoCloseable {
     Reading<ConnectSample> reading = Reading.unknown(Reason.NOT_APPLICABLE, NOT_POLLED);
     if (result != null) {
       String stale = "Kafka Connect has not responded for over %d s".formatted(maxAge.toSeconds());
-      reading = isStale(result) ? Reading.unknown(Reason.TIMED_OUT, stale) : result.reading();
+      reading = isStale(result) ? Reading.unknown(Reason.TIMED_OUT, stale) : result.shown();
     }
     return new ConnectorStatus(
         config.name(),

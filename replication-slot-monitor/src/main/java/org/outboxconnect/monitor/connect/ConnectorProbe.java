@@ -46,6 +46,14 @@ final class ConnectorProbe {
    * last, so that a slot that was read earlier does not appear to be ahead of them.
    */
   Reading<ConnectSample> read(String connector) {
+    return read(connector, true);
+  }
+
+  /**
+   * Like {@link #read(String)}, but requests the offsets only if they are due, or if the connector
+   * or a task is not running.
+   */
+  Reading<ConnectSample> read(String connector, boolean areOffsetsDue) {
     TimeLeft time = TimeLeft.of(TIMEOUT);
     Optional<ConnectorSettings> fresh =
         get(path(connector) + "/config", time).value().map(ConnectorSettings::new);
@@ -56,18 +64,27 @@ final class ConnectorProbe {
     }
     Json status = response.value().orElseThrow();
     ConnectorSettings settings = settings(connector);
+    String state = state(status.get("connector"));
+    boolean asks = areOffsetsDue || !isRunning(state, tasks(status));
     Optional<Lsn> committed =
-        fresh.isPresent() ? committed(connector, settings, time) : Optional.empty();
+        asks && fresh.isPresent() ? committed(connector, settings, time) : Optional.empty();
     return Reading.known(
         new ConnectSample(
             connector,
-            state(status.get("connector")),
+            state,
             liveness.checked(tasks(status), time),
             committed.orElse(null),
             rivals(connector, time),
             settings.capture(),
             rest.url(),
             cause(status)));
+  }
+
+  /** Whether a connector and all its tasks are running. */
+  static boolean isRunning(String state, List<Task> tasks) {
+    return state.equals(ConnectSample.RUNNING)
+        && !tasks.isEmpty()
+        && tasks.stream().allMatch(task -> task.state().equals(ConnectSample.RUNNING));
   }
 
   /** The LSN up to which the connector may confirm its slot; empty if unknown. */

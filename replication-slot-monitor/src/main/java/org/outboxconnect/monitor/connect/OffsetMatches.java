@@ -8,7 +8,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.sample.Capture;
-import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
@@ -85,7 +84,7 @@ final class OffsetMatches {
                   name ->
                       probe
                           .committed(name, ConnectorProbe.settingsIn(listing, name), time)
-                          .filter(offset -> fits(offset, slot, sample))
+                          .filter(offset -> OffsetSchedule.fits(offset, slot, sample))
                           .isPresent())
               .toList();
       if (fitting.size() == 1) {
@@ -105,12 +104,5 @@ final class OffsetMatches {
         && slot.name().equals(settings.knownSlot())
         && table.database().equals(slot.identity().database())
         && ConnectorModel.mayEqual(settings.model().database(), table.database());
-  }
-
-  private static boolean fits(Lsn offset, SlotSample slot, ServerSample sample) {
-    Lsn confirmed = slot.holds().confirmed();
-    return confirmed != null
-        && confirmed.compareTo(offset) <= 0
-        && offset.compareTo(sample.position().head()) <= 0;
   }
 }

@@ -114,7 +114,8 @@ public final class MonitorServer implements AutoCloseable {
         status.pollInterval(),
         status.servers(),
         status.connectors(),
-        status.canaries());
+        status.canaries(),
+        status.thresholds());
   }
 
   private static Map<String, Resource> resources(

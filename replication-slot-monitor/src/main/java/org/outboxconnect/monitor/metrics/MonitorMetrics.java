@@ -11,6 +11,7 @@ import org.outboxconnect.monitor.status.Look;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.ProbeResult;
 import org.outboxconnect.monitor.status.ServerStatus;
+import org.outboxconnect.monitor.verdict.Thresholds;
 
 /** Metrics about the monitor itself, which show whether its polls and queries succeed. */
 final class MonitorMetrics {
@@ -60,6 +61,19 @@ final class MonitorMetrics {
               "Polls of the server that failed",
               scraped -> scraped.server().failedPolls());
 
+  static final Group<ServerThresholds> THRESHOLDS =
+      new Group<ServerThresholds>(List.of("server"), each -> List.of(each.server()), each -> false)
+          .lasting(
+              "outbox_monitor_exhaustion_warning_seconds",
+              SECONDS,
+              "The setting thresholds.exhaustion-warning, with which the alert rules compare a slot's time to exhaustion",
+              each -> Numbers.seconds(each.thresholds().exhaustionWarning()))
+          .lasting(
+              "outbox_monitor_exhaustion_critical_seconds",
+              SECONDS,
+              "The same for thresholds.exhaustion-critical",
+              each -> Numbers.seconds(each.thresholds().exhaustionCritical()));
+
   static final Group<Probe> PROBES =
       new Group<Probe>(
               List.of("server", "probe"),
@@ -81,6 +95,16 @@ final class MonitorMetrics {
               SECONDS,
               "Time of the last server event of this kind, such as a role change",
               happening -> Numbers.timestamp(happening.event().at()));
+
+  /** The thresholds of a server. Monitors that share a Prometheus can have different ones. */
+  record ServerThresholds(String server, Thresholds thresholds) {
+
+    static List<ServerThresholds> of(MonitorStatus status) {
+      return status.servers().stream()
+          .map(server -> new ServerThresholds(server.server(), status.thresholds()))
+          .toList();
+    }
+  }
 
   /** A query of a server. */
   record Probe(String server, ProbeResult result) {

@@ -26,6 +26,8 @@ public final class StatusMetrics implements MultiCollector {
           new Section<>("Findings", FindingMetrics.FINDINGS, MonitorStatus::findings),
           new Section<>("Monitor", MonitorMetrics.ITSELF, status -> List.of(status)),
           new Section<>("Polls", MonitorMetrics.POLLS, ScrapedServer::of),
+          new Section<>(
+              "Thresholds", MonitorMetrics.THRESHOLDS, MonitorMetrics.ServerThresholds::of),
           new Section<>("Queries", MonitorMetrics.PROBES, MonitorMetrics.Probe::of),
           new Section<>("Events", MonitorMetrics.EVENTS, MonitorMetrics.LatestEvent::of),
           new Section<>("Servers", ServerMetrics.GROUP, ScrapedServer::of),

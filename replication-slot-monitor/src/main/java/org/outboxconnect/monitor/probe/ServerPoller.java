@@ -195,7 +195,8 @@ public final class ServerPoller implements AutoCloseable {
             current.ask(ServerProbes::prepared),
             current.ask(ServerProbes::statistics),
             current.ask(ServerProbes::archiver),
-            walDirectory.reading(current, now));
+            walDirectory.reading(current, now),
+            current.ask(ServerProbes::lacksStandbys));
     boolean standby = found.position().standby();
     Discovery registered = registry.read(current, standby);
     Discovery discovery = registered.with(standalone.read(current, registered, standby));

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.monitor.sample.Archiver;
 import org.outboxconnect.monitor.sample.Checkpoint;
 import org.outboxconnect.monitor.sample.Lsn;
@@ -54,6 +55,18 @@ final class ServerProbes {
                 Map.entry(
                     row.text("name"),
                     new Settings.Value(row.text("setting"), row.textOrNull("unit")))));
+  }
+
+  /** Reads whether commits wait, because too few synchronous standbys are streaming. */
+  static boolean lacksStandbys(Session session) throws SQLException {
+    List<String> awaited =
+        session.list(SynchronousStandbys.AWAITED_QUERY, row -> row.text("names"));
+    if (awaited.isEmpty() || awaited.get(0).isBlank()) {
+      return false;
+    }
+    return new SynchronousStandbys(awaited.get(0))
+        .lacksStandbys(
+            session.list(SynchronousStandbys.CONNECTED_QUERY, row -> row.text("application_name")));
   }
 
   static Checkpoint checkpoint(Session session) throws SQLException {

@@ -135,7 +135,8 @@ public final class Monitor implements AutoCloseable {
         config.pollInterval(),
         watches.stream().map(ServerWatch::status).toList(),
         connect.statuses(),
-        canaries.stream().flatMap(canary -> canary.statuses().stream()).toList());
+        canaries.stream().flatMap(canary -> canary.statuses().stream()).toList(),
+        config.thresholds());
   }
 
   private void release() {

@@ -115,6 +115,11 @@ public record ConnectSample(
     return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure);
   }
 
+  /** Returns a copy with the given offset. */
+  public ConnectSample withCommitted(Lsn offset) {
+    return new ConnectSample(connector, state, tasks, offset, rivals, capture, url, failure);
+  }
+
   /** Returns a copy with the given rivals: other connectors that name the same slot. */
   public ConnectSample withRivals(Set<String> found) {
     return new ConnectSample(connector, state, tasks, committed, found, capture, url, failure);

@@ -14,6 +14,7 @@ import java.util.Map;
  * @param statistics decoding statistics by slot
  * @param archiver what the archiver did
  * @param walDirectory size of its WAL
+ * @param lacksStandbys whether commits wait, because too few synchronous standbys are streaming
  */
 public record Surroundings(
     Reading<ServerIdentity> identity,
@@ -23,7 +24,30 @@ public record Surroundings(
     Reading<OpenTransactions> prepared,
     Reading<Map<String, SlotStatistics>> statistics,
     Reading<Archiver> archiver,
-    Reading<WalDirectory> walDirectory) {
+    Reading<WalDirectory> walDirectory,
+    Reading<Boolean> lacksStandbys) {
+
+  /** Creates the state of a server whose synchronous standbys were not read. */
+  public Surroundings(
+      Reading<ServerIdentity> identity,
+      Reading<Settings> settings,
+      Reading<Checkpoint> checkpoint,
+      Reading<OpenTransactions> writers,
+      Reading<OpenTransactions> prepared,
+      Reading<Map<String, SlotStatistics>> statistics,
+      Reading<Archiver> archiver,
+      Reading<WalDirectory> walDirectory) {
+    this(
+        identity,
+        settings,
+        checkpoint,
+        writers,
+        prepared,
+        statistics,
+        archiver,
+        walDirectory,
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the standbys were not read"));
+  }
 
   /** The server's settings; empty settings if they could not be read. */
   public Settings knownSettings() {

@@ -101,6 +101,7 @@ final class Findings {
     ServerRules.unknown(discovery, standby, isCovered, !status.outboxes().isEmpty())
         .ifPresent(diagnosis -> add(subject, diagnosis));
     ServerRules.synchronousStandby(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
+    ServerRules.blockedCommits(look.sample()).ifPresent(diagnosis -> add(subject, diagnosis));
     for (DeadLetters rows : discovery.deadLetters().value().orElse(List.of())) {
       add(
           new Subject(server.server(), Subject.Type.CONSUMER, rows.schema(), rows.consumer()),

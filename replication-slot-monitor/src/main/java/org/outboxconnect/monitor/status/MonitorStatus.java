@@ -3,6 +3,7 @@ package org.outboxconnect.monitor.status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
  * A snapshot of the monitor's status. Immutable.
@@ -12,19 +13,31 @@ import java.util.List;
  * @param servers one for each configured server, in order
  * @param connectors one for each configured connector, in order
  * @param canaries one for each slot with a canary
+ * @param thresholds the thresholds that the findings are based on
  */
 public record MonitorStatus(
     Instant at,
     Duration pollInterval,
     List<ServerStatus> servers,
     List<ConnectorStatus> connectors,
-    List<CanaryStatus> canaries) {
+    List<CanaryStatus> canaries,
+    Thresholds thresholds) {
 
   /** Copies the lists. */
   public MonitorStatus {
     servers = List.copyOf(servers);
     connectors = List.copyOf(connectors);
     canaries = List.copyOf(canaries);
+  }
+
+  /** Creates a status with the default thresholds. */
+  public MonitorStatus(
+      Instant at,
+      Duration pollInterval,
+      List<ServerStatus> servers,
+      List<ConnectorStatus> connectors,
+      List<CanaryStatus> canaries) {
+    this(at, pollInterval, servers, connectors, canaries, Thresholds.DEFAULTS);
   }
 
   /**

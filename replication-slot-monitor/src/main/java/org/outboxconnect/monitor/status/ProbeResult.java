@@ -39,6 +39,7 @@ public record ProbeResult(String probe, Reading<?> reading) {
     addWorst(results, "waiting_rows", sample.outboxes(), OutboxSample::waiting);
     results.add(new ProbeResult("outbox_status", sample.discovery().outboxes()));
     results.add(new ProbeResult("dead_letters", sample.discovery().deadLetters()));
+    results.add(new ProbeResult("synchronous_standbys", around.lacksStandbys()));
     return results;
   }
 

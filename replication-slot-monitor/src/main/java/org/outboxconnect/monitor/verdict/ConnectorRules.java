@@ -93,9 +93,20 @@ public final class ConnectorRules {
                 .of(sample)
                 .request(
                     "Unless a recovery or maintenance is in progress, resume it", "PUT", "/resume"))
-        .or(
-            () ->
-                Optional.of(sample).filter(ConnectSample::hasFailed).map(ConnectorRules::failure));
+        .or(() -> Optional.of(sample).filter(ConnectSample::hasFailed).map(ConnectorRules::failure))
+        .or(() -> unassigned(sample));
+  }
+
+  /** Diagnoses a connector that no worker runs. Its tasks may still be running. */
+  private static Optional<Diagnosis> unassigned(ConnectSample connector) {
+    return OutboxRules.when(
+        connector.state().equals("UNASSIGNED"),
+        FindingKind.CONNECTOR_STOPPED,
+        Severity.WARNING,
+        "Events may not be published: connector [%s] is UNASSIGNED, so no worker runs it"
+            .formatted(connector.connector()),
+        "Start any worker that is down. Otherwise Connect reassigns the connector after scheduled.rebalance.max.delay.ms, five minutes by default",
+        Commands.UNKNOWN.of(connector).restart("If it stays unassigned, restart it"));
   }
 
   static Optional<Judgement> failed(Situation now) {

@@ -43,7 +43,9 @@ public enum FindingKind {
   WAL_UNEXPLAINED("OutboxWalUnexplained"),
   SLOT_UNRESERVED("OutboxSlotUnreserved"),
   SLOT_EXHAUSTION("OutboxSlotExhaustion"),
-  SLOT_TOO_SMALL("OutboxSlotTooSmall");
+  SLOT_TOO_SMALL("OutboxSlotTooSmall"),
+  NO_RELAY("OutboxNoRelay"),
+  STANDBY_BLOCKS_COMMITS("OutboxStandbyBlocksCommits");
 
   /** What stops the delivery of an outbox. Each kind can be the cause of those after it. */
   private static final List<FindingKind> CAUSES_FIRST =
@@ -60,6 +62,7 @@ public enum FindingKind {
           NO_CONSUMER,
           COMMIT_BLOCKED,
           EVENTS_PARKED,
+          NO_RELAY,
           PUBLISH_ERRORS,
           OLDEST_UNPUBLISHED_TOO_OLD,
           FALLBACK_ROWS);
@@ -85,11 +88,12 @@ public enum FindingKind {
 
   /**
    * Whether this kind accounts for another one about the same relay. Parked events always need
-   * their own action.
+   * their own action, and they do not account for a missing relay.
    */
   public boolean explains(FindingKind other) {
     return CAUSES_FIRST.contains(this)
         && other != EVENTS_PARKED
+        && !(this == EVENTS_PARKED && other == NO_RELAY)
         && CAUSES_FIRST.indexOf(this) < CAUSES_FIRST.indexOf(other);
   }
 

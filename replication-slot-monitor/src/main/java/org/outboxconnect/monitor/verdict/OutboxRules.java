@@ -85,6 +85,7 @@ public record OutboxRules(
     if (status != null) {
       problem(status, late.isPresent()).ifPresent(all::add);
       all.addAll(new EventRules(status, limits, commands).diagnoses());
+      noRelay(status).ifPresent(all::add);
     }
     all.sort(Comparator.comparing(Diagnosis::severity).reversed());
     return all;
@@ -210,6 +211,17 @@ public record OutboxRules(
         isAbsent
             ? START_A_RELAY
             : "Check that those instances still run, because a killed one stays listed for a while. Read their logs, and check that they can reach the brokers",
+        "Read the last publish error: " + commands.outboxctl("status", status));
+  }
+
+  /** Diagnoses a polled outbox that nothing polls. While it is idle, no delay would show that. */
+  private Optional<Diagnosis> noRelay(RelayStatus status) {
+    return when(
+        status.isPolling() && status.instances().isEmpty(),
+        FindingKind.NO_RELAY,
+        Severity.WARNING,
+        "Events are not being published: no relay is polling the outbox",
+        START_A_RELAY,
         "Read the last publish error: " + commands.outboxctl("status", status));
   }
 

@@ -141,6 +141,19 @@ public final class ServerRules {
         "Then " + SynchronousStandbys.FIX);
   }
 
+  /** Diagnoses a primary whose commits wait for synchronous standbys that are not streaming. */
+  public static Optional<Diagnosis> blockedCommits(ServerSample sample) {
+    SynchronousStandbys standbys =
+        new SynchronousStandbys(
+            sample.around().knownSettings().text("synchronous_standby_names").orElse("unknown"));
+    return when(
+        sample.around().lacksStandbys().value().orElse(false),
+        FindingKind.STANDBY_BLOCKS_COMMITS,
+        Severity.CRITICAL,
+        SynchronousStandbys.BLOCKED_IMPACT + ": " + standbys.lack(),
+        "To end the wait, " + SynchronousStandbys.BLOCKED_FIX);
+  }
+
   /** Diagnoses the dead letters of one consumer, given their number and age in words. */
   public static Diagnosis deadLetters(
       DeadLetters rows, String count, String age, Commands commands) {

@@ -49,6 +49,14 @@ class AlertTrackerTest {
   }
 
   @Test
+  void should_allow_a_minute_for_the_restart_of_a_relay() {
+    for (int seconds = 0; seconds < 60; seconds += 15) {
+      assertThat(see(warning("no_relay"))).isEmpty();
+    }
+    assertThat(see(warning("no_relay"))).containsExactly("new no_relay warning");
+  }
+
+  @Test
   void should_wait_when_a_critical_finding_may_pass() {
     assertThat(see(finding("no_consumer", Severity.CRITICAL))).isEmpty();
   }

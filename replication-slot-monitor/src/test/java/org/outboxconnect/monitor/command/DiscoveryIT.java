@@ -162,7 +162,7 @@ class DiscoveryIT {
   void should_name_a_parked_event_and_still_notice_a_stall() throws Exception {
     park();
 
-    assertThat(kinds(poll())).containsExactly(FindingKind.EVENTS_PARKED);
+    assertThat(kinds(poll())).containsExactly(FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY);
     Finding parked = poll().findings().get(0);
     assertThat(parked.cause()).contains(EVENT, "size");
 
@@ -171,13 +171,13 @@ class DiscoveryIT {
         "UPDATE outbox SET created_at = now() - interval '2 minutes'");
     MonitorStatus held = poll();
     assertThat(kinds(held))
-        .containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.EVENTS_PARKED);
+        .containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY);
     assertThat(held.findings().get(0).cause()).contains("behind parked event " + EVENT);
     assertThat(held.findings().get(0).actions()).isEqualTo(parked.actions());
 
     follow(parked);
     MonitorStatus stalled = poll();
-    assertThat(kinds(stalled)).containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD);
+    assertThat(kinds(stalled)).containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_RELAY);
     assertThat(stalled.findings().get(0).cause()).doesNotContain("parked");
   }
 
@@ -192,6 +192,7 @@ class DiscoveryIT {
               polls.add(
                   kinds(status).stream()
                       .filter(kind -> kind != FindingKind.SERVER_UNREACHABLE)
+                      .filter(kind -> kind != FindingKind.NO_RELAY)
                       .toList()));
       Wait.require("a poll", Duration.ofSeconds(30), () -> !polls.isEmpty());
       sql("SELECT outbox_release()");
@@ -239,10 +240,11 @@ class DiscoveryIT {
     beat();
     try {
       setSynchronousStandbys("standby1");
-      assertThat(poll().findings()).isEmpty();
+      assertThat(kinds(poll())).containsExactly(FindingKind.STANDBY_BLOCKS_COMMITS);
 
       setSynchronousStandbys("FIRST 1 (standby1, *)");
-      assertThat(check(poll()).line()).startsWith("WARNING").contains("synchronous_standby_names");
+      assertThat(kinds(poll()))
+          .containsExactly(FindingKind.STANDBY_BLOCKS_COMMITS, FindingKind.SYNCHRONOUS_STANDBY);
 
       Properties login = new Properties();
       login.setProperty("user", DATABASE.server().user());
@@ -273,6 +275,7 @@ class DiscoveryIT {
         assertThat(check(poll()).line())
             .startsWith("CRITICAL")
             .contains("synchronous_standby_names", "[outbox]");
+        assertThat(kinds(poll())).doesNotContain(FindingKind.STANDBY_BLOCKS_COMMITS);
       }
     } finally {
       setSynchronousStandbys("");

@@ -70,7 +70,7 @@ class ConfigReferencePageTest {
       The file may have 1 MiB, 20 levels and 10,000 keys and values, but no anchors or tags.
       `--check-config` reports all problems, including unreadable secret files and an unwritable history directory.
 
-      A duration is a number with `ms`, `s`, `m`, `h` or `d`, or ISO 8601. A size is in bytes, or a number with `kB`, `MB`,
+      A duration is a number with `ms`, `s`, `m`, `h` or `d`, several of them as in `1h30m`, or ISO 8601. A size is in bytes, or a number with `kB`, `MB`,
       `GB` or `TB` (powers of ten), or `KiB`, `MiB`, `GiB` or `TiB` (powers of two).
       """;
 

@@ -22,6 +22,7 @@ class ValueSyntaxTest {
     "5m, PT5M",
     "4h, PT4H",
     "1d, PT24H",
+    "1h30m, PT90M",
     "PT1M30S, PT90S",
     "999999999d, PT23999999976H"
   })
@@ -30,7 +31,7 @@ class ValueSyntaxTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "5", "5 s", "s", "1.5h", "1h30m", "5M", "9999999999d", "P1Y", "∞"})
+  @ValueSource(strings = {"", "5", "5 s", "s", "1.5h", "30m1h", "5M", "9999999999d", "P1Y", "∞"})
   void should_refuse_what_is_no_duration(String text) {
     assertThat(Durations.parse(text)).isNull();
   }

@@ -48,7 +48,7 @@ class RuleFilesIT {
   /** The tests notice when a threshold is another one, a wait is left out, a series is renamed. */
   @ParameterizedTest
   @CsvSource({
-    "slots, < 14400, < 7",
+    "slots, * 14400, * 7",
     "relay, > 300, > 3000",
     "connect, for: 5m, for: 0s",
     "server, outbox_server_archiver_failing, outbox_archiver_failing",

@@ -113,7 +113,8 @@ final class FlatRecord {
   }
 
   private static Object reading(Map<String, String> flat, String path, Type found) {
-    String state = flat.get(path);
+    // A recording lacks the readings that were added after it was made.
+    String state = flat.getOrDefault(path, Reading.Reason.NOT_APPLICABLE.name());
     return state.equals(KNOWN)
         ? Reading.known(read(flat, path + ".", found))
         : Reading.unknown(Reading.Reason.valueOf(state), "");

@@ -30,7 +30,8 @@ class FindingsTest {
   @ParameterizedTest
   @CsvSource({
     "RUNNING, RUNNING,",
-    "UNASSIGNED, UNASSIGNED,",
+    "RUNNING, UNASSIGNED,",
+    "UNASSIGNED, UNASSIGNED, CONNECTOR_STOPPED",
     "PAUSED, PAUSED, CONNECTOR_STOPPED",
     "STOPPED, UNASSIGNED, CONNECTOR_STOPPED",
     "RUNNING, FAILED, TASK_FAILED"
@@ -114,10 +115,10 @@ class FindingsTest {
 
     assertThat(Statuses.with(polled, List.of(absent), List.of()).findings())
         .extracting(Finding::kind)
-        .containsExactlyInAnyOrder(FindingKind.EVENTS_PARKED, FindingKind.CONNECTOR_MISSING);
+        .containsExactlyInAnyOrder(FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECTOR_MISSING);
     assertThat(Statuses.with(polled, List.of(absent, unreadable), List.of()).findings())
         .extracting(Finding::kind)
-        .containsOnly(FindingKind.EVENTS_PARKED, FindingKind.CONNECT_UNREACHABLE);
+        .containsOnly(FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECT_UNREACHABLE);
   }
 
   @Test

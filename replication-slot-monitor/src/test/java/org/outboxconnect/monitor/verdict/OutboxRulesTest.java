@@ -216,6 +216,14 @@ class OutboxRulesTest {
             cause -> assertThat(cause).contains("about 20000 events parked"));
   }
 
+  @Test
+  void should_warn_about_an_idle_outbox_that_no_relay_polls() {
+    OutboxSample idle =
+        outbox(OutboxMode.POLLING, WaitingRows.NONE, status("polling", 0, null, null));
+
+    assertThat(kinds(idle, Duration.ZERO)).containsExactly(FindingKind.NO_RELAY);
+  }
+
   private static List<FindingKind> kinds(
       OutboxSample outbox, Duration estimate, SlotAssessment... slots) {
     return new OutboxRules(outbox, estimate, List.of(slots), Thresholds.DEFAULTS)

@@ -8,8 +8,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.DurationText;
 
 /** Reads the times and durations in arguments. */
 public final class Times {
@@ -18,8 +17,8 @@ public final class Times {
   public static final String FORMS =
       "2026-03-01T09:30:00+01:00, 2026-03-01 (midnight UTC), or an age such as 2h";
 
-  private static final Pattern DURATION =
-      Pattern.compile("(?:(\\d{1,5})d)?(?:(\\d{1,6})h)?(?:(\\d{1,7})m)?(?:(\\d{1,9})s)?");
+  /** The longest duration. A longer one would lead to a time that a database cannot store. */
+  private static final Duration LONGEST = Duration.ofDays(150_000);
 
   private Times() {}
 
@@ -34,7 +33,7 @@ public final class Times {
   public static Time time(String option, String text, Clock clock) {
     String value = text.strip();
     try {
-      if (!value.isEmpty() && DURATION.matcher(value).matches()) {
+      if (DurationText.parse(value).isPresent()) {
         return read(option, value, clock.instant().minus(duration(option, value)), " ago");
       } else if (value.matches("\\d{4}-\\d\\d-\\d\\d")) {
         Instant midnight = LocalDate.parse(value).atStartOfDay(ZoneOffset.UTC).toInstant();
@@ -58,20 +57,13 @@ public final class Times {
 
   /** Reads a duration such as {@code 90s}, {@code 2h} or {@code 1d12h}. */
   public static Duration duration(String option, String text) {
-    Matcher parts = DURATION.matcher(text.strip());
-    if (text.isBlank() || !parts.matches()) {
-      throw CommandException.usage(
-          "%s [%s] is not a duration".formatted(option, text),
-          "use whole numbers with the units d, h, m and s, such as 7d or 1h30m");
-    }
-    return Duration.ofDays(number(parts, 1))
-        .plusHours(number(parts, 2))
-        .plusMinutes(number(parts, 3))
-        .plusSeconds(number(parts, 4));
-  }
-
-  private static long number(Matcher parts, int group) {
-    return parts.group(group) == null ? 0 : Long.parseLong(parts.group(group));
+    return DurationText.parse(text.strip())
+        .filter(time -> !time.isNegative() && time.getNano() == 0 && time.compareTo(LONGEST) <= 0)
+        .orElseThrow(
+            () ->
+                CommandException.usage(
+                    "%s [%s] is not a duration".formatted(option, text),
+                    "use whole numbers with the units d, h, m and s, such as 7d or 1h30m"));
   }
 
   /** Formats a duration, in whole seconds, as {@link #duration} reads it. */

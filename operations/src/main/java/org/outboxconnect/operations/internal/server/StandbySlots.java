@@ -48,20 +48,6 @@ public final class StandbySlots {
       ORDER BY 1, 2
       """;
 
-  private static final String AWAITED_BY_COMMITS =
-      """
-      SELECT current_setting('synchronous_standby_names') FROM pg_settings
-      WHERE name = 'synchronous_commit' AND reset_val NOT IN ('off', 'local') AND NOT pg_is_in_recovery()
-        AND current_setting('max_wal_senders') <> '0'
-      """;
-
-  /**
-   * Lists the connected standbys that can confirm commits, which a base backup does not. Without
-   * pg_monitor the state is null, and every connection counts.
-   */
-  private static final String CONNECTED =
-      "SELECT application_name FROM pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
-
   /**
    * How long to wait for a standby to confirm WAL. A standby confirms WAL as soon as it has flushed
    * it.
@@ -127,10 +113,11 @@ public final class StandbySlots {
    * example, a promoted standby can have inherited the list that names itself.
    */
   private List<Finding> blockedCommits() throws SQLException {
-    String names = database.text(AWAITED_BY_COMMITS);
+    String names = database.text(SynchronousStandbys.AWAITED_QUERY);
     if (names == null
         || !new SynchronousStandbys(names)
-            .lacksStandbys(database.query(CONNECTED, row -> row.getString(1)))) {
+            .lacksStandbys(
+                database.query(SynchronousStandbys.CONNECTED_QUERY, row -> row.getString(1)))) {
       return List.of();
     }
     return List.of(
@@ -138,10 +125,9 @@ public final class StandbySlots {
             true,
             BLOCKS_COMMITS,
             outbox.table(),
-            "synchronous_standby_names is '%s', and too few of those standbys are streaming"
-                .formatted(names),
-            "Commits wait, including those of your services",
-            "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)"));
+            new SynchronousStandbys(names).lack(),
+            SynchronousStandbys.BLOCKED_IMPACT,
+            SynchronousStandbys.BLOCKED_FIX));
   }
 
   private static boolean isBehind(Watched entry) {

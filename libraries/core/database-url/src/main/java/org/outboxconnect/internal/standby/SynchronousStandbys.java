@@ -20,6 +20,28 @@ public record SynchronousStandbys(String setting) {
   public static final String FIX =
       "list only the standbys in synchronous_standby_names, each by its application_name, as in ANY 1 (standby1, standby2), and reload (docs/operations/failover.md#synchronous-standbys)";
 
+  /** What happens while too few standbys are streaming. */
+  public static final String BLOCKED_IMPACT = "Commits wait, including those of your services";
+
+  /** How to end that wait, as an imperative without a full stop. */
+  public static final String BLOCKED_FIX =
+      "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)";
+
+  /** Reads the setting, or no row if this server's commits do not wait for standbys. */
+  public static final String AWAITED_QUERY =
+      """
+      SELECT pg_catalog.current_setting('synchronous_standby_names') AS names FROM pg_catalog.pg_settings
+      WHERE name = 'synchronous_commit' AND reset_val NOT IN ('off', 'local') AND NOT pg_catalog.pg_is_in_recovery()
+        AND pg_catalog.current_setting('max_wal_senders') <> '0'
+      """;
+
+  /**
+   * Lists the connected standbys that can confirm commits, which a base backup does not. Without
+   * pg_monitor the state is null, and every connection counts.
+   */
+  public static final String CONNECTED_QUERY =
+      "SELECT application_name FROM pg_catalog.pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
+
   /** The application_name of Debezium's replication connection, and of the direct reader's. */
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
@@ -62,6 +84,12 @@ public record SynchronousStandbys(String setting) {
         .results()
         .map(name -> name.group().replaceAll("^\"|\"$", "").replace("\"\"", "\""))
         .anyMatch(name -> name.equals("*") || name.equalsIgnoreCase(applicationName));
+  }
+
+  /** Describes the problem that {@link #lacksStandbys} detects. */
+  public String lack() {
+    return "synchronous_standby_names is '%s', and too few of those standbys are streaming"
+        .formatted(setting);
   }
 
   /** Describes the problem, given the slots whose connectors are synchronous standbys now. */
