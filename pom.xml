@@ -46,6 +46,7 @@
     <module>scripts/packaging/store-archives</module>
     <module>libraries/integrations/test-kit</module>
     <module>libraries/core/database-url</module>
+    <module>libraries/core/diagnosis</module>
     <module>libraries/bom</module>
     <module>operations/scan</module>
     <module>operations</module>
@@ -338,6 +339,11 @@
       <dependency>
         <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-database-url</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-diagnosis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -33,6 +33,10 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-diagnosis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-schema</artifactId>
     </dependency>
     <dependency>

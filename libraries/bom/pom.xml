@@ -42,6 +42,11 @@
       </dependency>
       <dependency>
         <groupId>org.outboxconnect</groupId>
+        <artifactId>outbox-diagnosis</artifactId>
+        <version>${revision}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.outboxconnect</groupId>
         <artifactId>outbox-dynamodb</artifactId>
         <version>${revision}</version>
       </dependency>

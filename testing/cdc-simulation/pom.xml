@@ -20,6 +20,11 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-diagnosis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-schema</artifactId>
       <scope>test</scope>
     </dependency>

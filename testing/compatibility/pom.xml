@@ -71,6 +71,11 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-diagnosis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-replication-slot-monitor</artifactId>
       <scope>test</scope>
     </dependency>

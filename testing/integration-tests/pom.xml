@@ -182,6 +182,11 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-diagnosis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-test-support</artifactId>
       <scope>test</scope>
     </dependency>

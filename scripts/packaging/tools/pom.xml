@@ -60,6 +60,10 @@
       <artifactId>outbox-scan</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-diagnosis</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
     </dependency>

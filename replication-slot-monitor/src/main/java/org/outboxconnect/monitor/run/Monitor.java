@@ -17,6 +17,7 @@ import org.outboxconnect.monitor.config.ServerConfig;
 import org.outboxconnect.monitor.connect.ConnectClusters;
 import org.outboxconnect.monitor.history.HistoryFile;
 import org.outboxconnect.monitor.history.ServerHistory;
+import org.outboxconnect.monitor.internal.SampleProcessor;
 import org.outboxconnect.monitor.probe.ServerPoller;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.ServerSample;
@@ -95,7 +96,9 @@ public final class Monitor implements AutoCloseable {
               return reading;
             },
             new SampleProcessor(
-                server.slots(), assessor, file == null ? new ServerHistory() : file.load()),
+                server.slots()::selects,
+                assessor,
+                file == null ? new ServerHistory() : file.load()),
             connect.of(server.name()),
             file,
             clock);

@@ -17,6 +17,7 @@ import org.outboxconnect.monitor.connect.SlotConnectors;
 import org.outboxconnect.monitor.file.FileTrouble;
 import org.outboxconnect.monitor.history.HistoryFile;
 import org.outboxconnect.monitor.history.ServerHistory;
+import org.outboxconnect.monitor.internal.SampleProcessor;
 import org.outboxconnect.monitor.probe.LagSource;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
@@ -136,9 +137,7 @@ final class ServerWatch {
     if (!before.isUp()) {
       LOG.log(Level.INFO, "Server [{0}] is reachable", before.server());
     }
-    status =
-        new ServerStatus(
-            before.server(), look, null, begin, before.polls() + 1, before.failedPolls(), events);
+    status = before.after(look, begin, events);
   }
 
   private void failed(Instant begin, Reading.Unknown<?> failure) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.monitor.config.CanaryConfig;
+import org.outboxconnect.monitor.thread.SmallThreads;
 import org.outboxconnect.stack.process.Wait;
 
 @DisplayNameGeneration(ReplaceUnderscores.class)
@@ -27,7 +28,7 @@ class KafkaArrivalsTest {
   @Test
   void should_name_the_class_and_the_cure_when_only_some_of_the_jars_are_in_lib() throws Exception {
     URL[] withoutSlf4j =
-        Stream.of(Arrivals.class, KafkaConsumer.class)
+        Stream.of(Arrivals.class, SmallThreads.class, KafkaConsumer.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
             .toArray(URL[]::new);
     try (URLClassLoader lib =

@@ -171,13 +171,17 @@ class DiscoveryIT {
         "UPDATE outbox SET created_at = now() - interval '2 minutes'");
     MonitorStatus held = poll();
     assertThat(kinds(held))
-        .containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY);
+        .containsExactly(
+            FindingKind.OLDEST_UNPUBLISHED_TOO_OLD,
+            FindingKind.EVENTS_PARKED,
+            FindingKind.NO_RELAY);
     assertThat(held.findings().get(0).cause()).contains("behind parked event " + EVENT);
     assertThat(held.findings().get(0).actions()).isEqualTo(parked.actions());
 
     follow(parked);
     MonitorStatus stalled = poll();
-    assertThat(kinds(stalled)).containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_RELAY);
+    assertThat(kinds(stalled))
+        .containsExactly(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, FindingKind.NO_RELAY);
     assertThat(stalled.findings().get(0).cause()).doesNotContain("parked");
   }
 

@@ -22,6 +22,7 @@ import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.config.SlotSelection;
 import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.history.ServerHistory;
+import org.outboxconnect.monitor.internal.SampleProcessor;
 import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Discovery;
@@ -50,7 +51,7 @@ class OneTableTest {
   private final Look look = new Look();
   private final SampleProcessor processor =
       new SampleProcessor(
-          SlotSelection.ALL,
+          SlotSelection.ALL::selects,
           new Assessor(new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS),
           new ServerHistory());
   private String database = "app";

@@ -17,6 +17,7 @@ import org.outboxconnect.monitor.config.SlotSelection;
 import org.outboxconnect.monitor.connect.ConnectClusters;
 import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.history.ServerHistory;
+import org.outboxconnect.monitor.internal.SampleProcessor;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.ServerSample;
@@ -43,7 +44,7 @@ class ServerWatchTest {
     return new ServerWatch(
         "db",
         lags -> answer(),
-        new SampleProcessor(selection, assessor, new ServerHistory()),
+        new SampleProcessor(selection::selects, assessor, new ServerHistory()),
         ConnectClusters.of(List.of(), Scene.STEP, clock).of("db"),
         null,
         clock);

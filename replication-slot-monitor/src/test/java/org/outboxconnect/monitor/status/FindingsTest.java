@@ -115,10 +115,12 @@ class FindingsTest {
 
     assertThat(Statuses.with(polled, List.of(absent), List.of()).findings())
         .extracting(Finding::kind)
-        .containsExactlyInAnyOrder(FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECTOR_MISSING);
+        .containsExactlyInAnyOrder(
+            FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECTOR_MISSING);
     assertThat(Statuses.with(polled, List.of(absent, unreadable), List.of()).findings())
         .extracting(Finding::kind)
-        .containsOnly(FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECT_UNREACHABLE);
+        .containsOnly(
+            FindingKind.EVENTS_PARKED, FindingKind.NO_RELAY, FindingKind.CONNECT_UNREACHABLE);
   }
 
   @Test

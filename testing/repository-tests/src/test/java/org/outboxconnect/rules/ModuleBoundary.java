@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * What the main code of one module may know: docs/development/architecture.md as a rule.
  *
  * @param module path of the module in the repository
- * @param own its own packages; no other module has classes there
+ * @param own its own packages, separated by spaces; no other module has classes there
  * @param known packages of others that it may use; the JDK, JSpecify and the event contract are
  *     always allowed
  */
@@ -207,6 +207,23 @@ record ModuleBoundary(String module, String own, List<String> known) {
                   .toList()),
           of("libraries/core/database-url", "org.outboxconnect.internal.."),
           of(
+              "libraries/core/diagnosis",
+              monitor(
+                  "sample",
+                  "probe",
+                  "history",
+                  "forecast",
+                  "verdict",
+                  "watch",
+                  "thread",
+                  "file",
+                  "status",
+                  "internal"),
+              URLS,
+              STORE_ADMIN,
+              "org.postgresql..",
+              "org.outboxconnect.schema.internal.."),
+          of(
               "operations/scan",
               "org.outboxconnect.scan..",
               "org.outboxconnect.contract..",
@@ -229,6 +246,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.postgresql..",
               "org.snakeyaml.engine..",
               "org.outboxconnect.scan..",
+              "org.outboxconnect.monitor..",
               "me.tongfei.progressbar..",
               "org.apache.commons.codec.digest..",
               "picocli..",
@@ -240,6 +258,9 @@ record ModuleBoundary(String module, String own, List<String> known) {
           // Kafka is loaded only if there is a client in lib/.
           of(
               "replication-slot-monitor",
+              monitor(
+                  "alert", "canary", "command", "config", "connect", "http", "json", "metrics",
+                  "page", "run"),
               "org.outboxconnect.monitor..",
               "org.postgresql..",
               "org.outboxconnect.internal..",
@@ -261,6 +282,12 @@ record ModuleBoundary(String module, String own, List<String> known) {
 
   private static ModuleBoundary of(String module, String own, String... known) {
     return new ModuleBoundary(module, own, List.of(known));
+  }
+
+  /** Packages of the monitor. Those that moved to the library have kept their released names. */
+  private static String monitor(String... names) {
+    return String.join(
+        " ", Stream.of(names).map("org.outboxconnect.monitor.%s.."::formatted).toList());
   }
 
   private static ModuleBoundary documentStore(String name, String... sdk) {
@@ -286,7 +313,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
   ArchRule staysInItsPackages() {
     return classes()
         .should()
-        .resideInAPackage(own)
+        .resideInAnyPackage(own.split(" "))
         .because(
             "a package that two modules share cannot be told apart by any rule or reader; move the"
                 + " class into [%s], or to the module that owns its package".formatted(own));
@@ -305,9 +332,11 @@ record ModuleBoundary(String module, String own, List<String> known) {
   }
 
   private String[] allowed() {
-    return Stream.concat(
-            Stream.of(own, "java..", "javax.sql..", "org.jspecify.annotations..", CONTRACT),
+    return Stream.of(
+            Stream.of(own.split(" ")),
+            Stream.of("java..", "javax.sql..", "org.jspecify.annotations..", CONTRACT),
             known.stream())
+        .flatMap(packages -> packages)
         .toArray(String[]::new);
   }
 }

@@ -58,7 +58,8 @@ public final class Times {
   /** Reads a duration such as {@code 90s}, {@code 2h} or {@code 1d12h}. */
   public static Duration duration(String option, String text) {
     return DurationText.parse(text.strip())
-        .filter(time -> !time.isNegative() && time.getNano() == 0 && time.compareTo(LONGEST) <= 0)
+        .filter(
+            time -> !time.isNegative() && time.toNanosPart() == 0 && time.compareTo(LONGEST) <= 0)
         .orElseThrow(
             () ->
                 CommandException.usage(

@@ -13,6 +13,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
+import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
@@ -134,7 +135,13 @@ final class DatabaseChecks {
   }
 
   private List<Finding> storeFindings(List<Outbox> outboxes) throws SQLException {
-    List<Finding> findings = new ArrayList<>(StoreChecks.of(new PostgresAdmin(database)));
+    List<Finding> findings = new ArrayList<>();
+    try {
+      StoreChecks.run(new PostgresAdmin(database), findings::add);
+    } catch (RuntimeException failure) {
+      findings.forEach(report::add);
+      throw failure;
+    }
     for (Outbox outbox : outboxes) {
       List<Finding> own =
           findings.stream().filter(one -> one.subject().equals(outbox.table())).toList();
@@ -163,8 +170,22 @@ final class DatabaseChecks {
           "The outbox migrations are older than this version",
           "Nothing checks that writers, slot and connector agree, and OutboxCdcSource cannot run",
           "run `outboxctl install`");
-    } else {
-      StoreChecks.of(new PostgresAdmin(database)).forEach(report::add);
+      return;
+    }
+    MonitorView monitor = MonitorView.of(context);
+    List<String> oneTable = monitor.oneTableOutboxes().stream().map(MonitorView::name).toList();
+    monitor.beyond(oneTable, List.of()).forEach(report::add);
+    StoreChecks.run(
+        new PostgresAdmin(database),
+        found -> {
+          if (oneTable.isEmpty() || !found.rule().equals("not-installed")) {
+            report.add(found);
+          }
+        });
+    if (!oneTable.isEmpty()) {
+      report.unchecked(
+          "Trends, such as a connector that makes no progress",
+          "only the monitor has their history.");
     }
   }
 

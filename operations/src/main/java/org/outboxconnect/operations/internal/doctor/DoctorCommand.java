@@ -12,9 +12,9 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.InboxOptions;
+import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.Rules;
-import org.outboxconnect.storeadmin.Finding;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -71,20 +71,22 @@ public final class DoctorCommand extends Subcommand {
     boolean database =
         report.attempt(
             "The database",
-            () -> {
-              for (Finding found : StoreChecks.of(context.store())) {
-                String rule =
-                    found.rule().equals(Rules.PARKED) ? Report.EVENTS_PARKED : found.rule();
-                report.add(
-                    found.isError(),
-                    rule,
-                    found.subject(),
-                    found.problem(),
-                    found.impact(),
-                    found.fix());
-              }
-            });
+            () ->
+                StoreChecks.run(
+                    context.store(),
+                    found ->
+                        report.add(
+                            found.isError(),
+                            found.rule().equals(Rules.PARKED) ? Report.EVENTS_PARKED : found.rule(),
+                            found.subject(),
+                            found.problem(),
+                            found.impact(),
+                            found.fix())));
     checkConnect(context, report, false);
+    if (database) {
+      report.attempt(
+          "The monitor's rules", () -> advise(context, report, context.store().outboxes()));
+    }
     return finish(context, report, database ? inbox : null);
   }
 
@@ -115,8 +117,29 @@ public final class DoctorCommand extends Subcommand {
           "Neighbours",
           () -> new NeighbourChecks(context, report, connect).run(outboxes, connectors, relays));
       report.attempt("The inbox", () -> InboxChecks.definition(context.database(), report));
+      report.attempt(
+          "The monitor's rules",
+          () -> advise(context, report, outboxes.stream().map(Outbox::table).toList()));
     }
     return finish(context, report, database ? inbox : null);
+  }
+
+  /**
+   * Adds what only the monitor's rules find. It is advice, so that the exit code stays as in
+   * earlier releases.
+   */
+  private static void advise(Context context, Report report, List<String> tables) {
+    if (tables.isEmpty()) {
+      return;
+    }
+    MonitorView monitor = MonitorView.of(context);
+    if (!monitor.failure().isEmpty()) {
+      report.unchecked("The monitor's rules", monitor.failure());
+    }
+    monitor.beyond(tables, report.found()).stream()
+        .filter(found -> !report.hasAdvice(found.rule()))
+        .toList()
+        .forEach(found -> report.advise(found.rule(), found.subject() + ": " + found.message()));
   }
 
   private boolean checkConnect(Context context, Report report, boolean hasRegistry) {

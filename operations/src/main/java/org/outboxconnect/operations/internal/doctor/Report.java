@@ -117,6 +117,25 @@ final class Report {
     ruleOfAdvice.put(text, rule);
   }
 
+  boolean hasAdvice(String rule) {
+    return ruleOfAdvice.containsValue(rule);
+  }
+
+  /** The findings so far, each under the name that its rule has on PostgreSQL. */
+  List<org.outboxconnect.storeadmin.Finding> found() {
+    return findings.stream()
+        .map(
+            each ->
+                new org.outboxconnect.storeadmin.Finding(
+                    each.severity().equals("error"),
+                    each.rule().equals(EVENTS_PARKED) ? Rules.PARKED : each.rule(),
+                    each.subject(),
+                    each.problem(),
+                    each.impact(),
+                    each.fix()))
+        .toList();
+  }
+
   boolean has(String rule) {
     return findings.stream().anyMatch(found -> found.rule().equals(rule));
   }

@@ -8,6 +8,8 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
@@ -25,6 +27,8 @@ final class RuleList {
   static ExitCode print(Output output) throws IOException {
     output.table("rules", rules());
     output.message("With --connect, doctor also applies the rules of `outboxctl config check`.");
+    output.message(
+        "It also applies the monitor's rules that need no history, as advice. Such a rule has the name of its finding, with hyphens, as in publish-errors.");
     return ExitCode.OK;
   }
 
@@ -36,6 +40,7 @@ final class RuleList {
     Set<String> unknown = new TreeSet<>(ignored);
     rules().forEach(known -> unknown.remove(known.rule()));
     lines("connector-rules.txt").forEach(unknown::remove);
+    Stream.of(FindingKind.values()).map(FindingKind::rule).forEach(unknown::remove);
     for (String name : unknown) {
       output.warning(
           "--ignore [%s] has no effect, because no rule has that name. [Hint: copy the name from the finding, or see --list-rules]"

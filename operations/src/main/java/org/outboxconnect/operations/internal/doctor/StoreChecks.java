@@ -1,7 +1,7 @@
 package org.outboxconnect.operations.internal.doctor;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.server.Rules;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
@@ -14,22 +14,25 @@ final class StoreChecks {
 
   private StoreChecks() {}
 
-  static List<Finding> of(StoreAdmin store) {
-    List<Finding> findings = new ArrayList<>(store.check());
-    findings.addAll(store.inspect());
+  /**
+   * Runs the checks, and passes on each finding at once. A check that fails thus keeps the findings
+   * before it, which often show why it has failed.
+   */
+  static void run(StoreAdmin store, Consumer<Finding> findings) {
+    store.check().forEach(findings);
+    store.inspect().forEach(findings);
     List<String> outboxes = store.outboxes();
     if (outboxes.isEmpty() && !store.inbox().isInstalled()) {
-      findings.add(
+      findings.accept(
           new Finding(
               true,
               "not-installed",
               "database",
               "The database has neither an outbox nor an inbox",
               "Services cannot write or consume events",
-              "check --url, or run `outboxctl install`. If you use the one-table setup, only the monitor checks it; see docs/guides/one-table.md"));
+              "check --url, or run `outboxctl install`. If you use the one-table setup, check that it has its publication and a slot of the same name; see docs/guides/one-table.md"));
     }
-    outboxes.forEach(name -> findings.addAll(Rules.of(name, store.outbox(name).status(), null)));
-    return findings;
+    outboxes.forEach(name -> Rules.of(name, store.outbox(name).status(), null).forEach(findings));
   }
 
   /**

@@ -7,12 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Subcommand;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.Connector;
+import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -83,6 +86,7 @@ public final class StatusCommand extends Subcommand {
         selected.allBesideInbox(store), limit(), outbox -> List.of(), (outbox, found) -> found);
     report.addInbox(store.inbox());
     store.check().stream().filter(Finding::isError).forEach(report::add);
+    report.addAdvice(MonitorView.of(context), maxDelay != null);
     return report.print(
         context.output(),
         context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
@@ -104,7 +108,16 @@ public final class StatusCommand extends Subcommand {
         (outbox, found) ->
             new StandbySlots(database, Registry.get(database, outbox)).explain(found);
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
-    if (homes.size() < 2) {
+    MonitorView monitor = MonitorView.of(context);
+    List<OutboxSample> oneTable =
+        database.schemasWith("outbox_registry").isEmpty() && !selected.isGiven()
+            ? monitor.oneTableOutboxes()
+            : List.of();
+    for (OutboxSample outbox : oneTable) {
+      report.addOneTable(monitor, MonitorView.name(outbox), connectors(context, outbox));
+      isEmbeddedOnly = false;
+    }
+    if (homes.size() < 2 && oneTable.isEmpty()) {
       report.addOutboxes(
           selected.allBesideInbox(store), limit, outbox -> inspect(context, outbox), standbys);
     }
@@ -126,6 +139,7 @@ public final class StatusCommand extends Subcommand {
       throw CommandException.refused(
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
+    report.addAdvice(monitor, limit != null);
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
     ExitCode code = report.print(context.output(), connectFailure == null ? unchecked : null);
@@ -169,10 +183,10 @@ public final class StatusCommand extends Subcommand {
   }
 
   /**
-   * Returns an outbox's connectors, each with its state. A failure to reach Connect is kept until
-   * the end, so that a worker that does not answer does not prevent the report on the database.
+   * Reads the connectors once. A failure to reach Connect is kept until the end, so that a worker
+   * that does not answer does not prevent the report on the database.
    */
-  private List<String> connectors(Context context, Outbox outbox) throws SQLException {
+  private void readCluster(Context context) {
     try {
       if (cluster == null && connectFailure == null) {
         cluster = context.selectedConnectors();
@@ -183,6 +197,30 @@ public final class StatusCommand extends Subcommand {
       }
       connectFailure = failure;
     }
+  }
+
+  /** Returns the connectors that may read the slot of a one-table setup, each with its state. */
+  private List<String> connectors(Context context, OutboxSample outbox) {
+    if (!context.hasConnect()) {
+      return List.of();
+    }
+    readCluster(context);
+    if (cluster == null) {
+      return List.of("(UNKNOWN)");
+    }
+    String database = context.database().url().database();
+    return withStates(
+        MonitorView.name(outbox),
+        cluster.stream()
+            .filter(
+                each -> each.model().readsSlot() && outbox.slots().stream().anyMatch(each::mayRead))
+            .filter(each -> ConnectorModel.mayEqual(each.model().database(), database))
+            .toList());
+  }
+
+  /** Returns an outbox's connectors, each with its state. */
+  private List<String> connectors(Context context, Outbox outbox) throws SQLException {
+    readCluster(context);
     if (cluster == null) {
       return List.of("(UNKNOWN)");
     }
@@ -206,10 +244,14 @@ public final class StatusCommand extends Subcommand {
           "no connector relays it",
           "run `outboxctl install --outbox %s`".formatted(TerminalText.shellWord(outbox.table())));
     }
+    return withStates(outbox.table(), connectors);
+  }
+
+  private List<String> withStates(String table, List<Connector> connectors) {
     for (Connector each : connectors) {
       if (!each.state().equals("RUNNING")) {
         report.note(
-            outbox.table(),
+            table,
             "connector %s is %s".formatted(each.name(), each.state()),
             "run `outboxctl doctor`");
       }

@@ -10,8 +10,10 @@ import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
+import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Rules;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.InboxAdmin;
@@ -27,6 +29,8 @@ final class StatusReport {
   String schemaOption = "";
 
   private final List<String> findings = new ArrayList<>();
+  private final List<Finding> reported = new ArrayList<>();
+  private final List<Finding> advice = new ArrayList<>();
   private final List<OutboxRow> outboxes = new ArrayList<>();
   private final List<CopiesRow> copies = new ArrayList<>();
   private final List<BacklogRow> backlogs = new ArrayList<>();
@@ -82,6 +86,7 @@ final class StatusReport {
   }
 
   void add(Finding finding) {
+    reported.add(finding);
     note(finding.subject(), finding.problem(), finding.fix());
   }
 
@@ -153,12 +158,34 @@ final class StatusReport {
       }
       String error = Rules.blockingError(status);
       if (error != null && found.stream().noneMatch(each -> each.rule().equals(Rules.DELAYED))) {
-        note(
-            name,
-            "The last publish error was: " + error,
-            "if it names an event, see `outboxctl parked show ID`; otherwise check the brokers and topics: run `outboxctl doctor`, which needs --bootstrap-server for that");
+        add(
+            new Finding(
+                false,
+                FindingKind.PUBLISH_ERRORS.rule(),
+                name,
+                "The last publish error was: " + error,
+                "Events wait",
+                "if it names an event, see `outboxctl parked show ID`; otherwise check the brokers and topics: run `outboxctl doctor`, which needs --bootstrap-server for that"));
       }
     }
+  }
+
+  /**
+   * Adds what only the monitor's rules find. It is advice, so that the exit code stays as in
+   * earlier releases.
+   *
+   * @param hasOwnDelayLimit whether {@code --max-delay} replaces the monitor's threshold
+   */
+  void addAdvice(MonitorView monitor, boolean hasOwnDelayLimit) {
+    monitor.beyond(outboxes.stream().map(OutboxRow::outbox).toList(), reported).stream()
+        .filter(found -> !(hasOwnDelayLimit && found.rule().equals(Rules.DELAYED)))
+        .forEach(advice::add);
+  }
+
+  /** Adds an outbox of the one-table setup, which only the monitor's rules can diagnose. */
+  void addOneTable(MonitorView monitor, String name, List<String> connectors) {
+    outboxes.add(new OutboxRow(name, "one_table", connectors, List.of(), null, 0, 0, 0, null));
+    monitor.beyond(List.of(name), reported).forEach(this::add);
   }
 
   boolean isEmpty() {
@@ -178,9 +205,10 @@ final class StatusReport {
     output.table("backlogs", backlogs);
     output.table("consumers", consumers);
     output.field("findings", findings);
+    advice.forEach(found -> output.warning(found.subject() + ": " + found.message()));
     if (!output.isJson()) {
       findings.forEach(output::message);
-      if (findings.isEmpty() && unchecked != null) {
+      if (findings.isEmpty() && advice.isEmpty() && unchecked != null) {
         output.message(
             outboxes.isEmpty() ? "No dead letters." : "Nothing needs attention." + unchecked);
       }

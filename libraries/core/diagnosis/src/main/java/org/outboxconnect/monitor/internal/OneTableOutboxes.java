@@ -1,4 +1,4 @@
-package org.outboxconnect.monitor.run;
+package org.outboxconnect.monitor.internal;
 
 import java.util.ArrayList;
 import java.util.List;

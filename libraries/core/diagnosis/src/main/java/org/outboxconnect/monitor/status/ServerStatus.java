@@ -52,6 +52,11 @@ public record ServerStatus(
     return new ServerStatus(server, null, null, null, 0, 0, List.of());
   }
 
+  /** Returns the status after another poll, which began at {@code begin} and has succeeded. */
+  public ServerStatus after(Look found, Instant begin, List<Event> allEvents) {
+    return new ServerStatus(server, found, null, begin, polls + 1, failedPolls, allEvents);
+  }
+
   /** Tells whether the newest poll succeeded. */
   public boolean isUp() {
     return look != null && failure == null;

@@ -1,13 +1,13 @@
-package org.outboxconnect.monitor.run;
+package org.outboxconnect.monitor.internal;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.monitor.config.SlotSelection;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.history.SlotHistory;
 import org.outboxconnect.monitor.history.SlotPoint;
@@ -29,9 +29,9 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
  * Turns each sample into a {@link Look}. Call it once per sample, in order. All slots are recorded
  * and assessed, but only the selected ones are shown. Not thread-safe.
  */
-final class SampleProcessor {
+public final class SampleProcessor {
 
-  private final SlotSelection selection;
+  private final Predicate<String> isShown;
   private final Assessor assessor;
   private final ServerHistory history;
   private @Nullable Lsn head;
@@ -39,8 +39,9 @@ final class SampleProcessor {
   private final ReleasedEvents released = new ReleasedEvents();
   private final OneTableOutboxes oneTable = new OneTableOutboxes();
 
-  SampleProcessor(SlotSelection selection, Assessor assessor, ServerHistory history) {
-    this.selection = selection;
+  /** Creates a processor that shows the slots whose names pass the test. */
+  public SampleProcessor(Predicate<String> isShown, Assessor assessor, ServerHistory history) {
+    this.isShown = isShown;
     this.assessor = assessor;
     this.history = history;
   }
@@ -51,13 +52,15 @@ final class SampleProcessor {
    * @param look the data to show
    * @param events the server events that the sample revealed
    */
-  record Result(Look look, Map<ServerHistory.Event, String> events) {}
+  public record Result(Look look, Map<ServerHistory.Event, String> events) {}
 
-  ServerHistory history() {
+  /** The history of all samples so far. */
+  public ServerHistory history() {
     return history;
   }
 
-  Result process(ServerSample polled, Duration took) {
+  /** Adds a sample to the history, and assesses it. */
+  public Result process(ServerSample polled, Duration took) {
     if (!polled.isPostgres()) {
       return process(polled, took, List.of(), Map.of());
     }
@@ -73,16 +76,13 @@ final class SampleProcessor {
       List<SlotAssessment> assessed,
       Map<ServerHistory.Event, String> events) {
     List<SlotAssessment> slots =
-        assessed.stream().filter(slot -> selection.selects(slot.slot())).toList();
+        assessed.stream().filter(slot -> isShown.test(slot.slot())).toList();
     ServerSample shown =
         sample.withSlots(
-            sample.slots().stream().filter(slot -> selection.selects(slot.name())).toList());
+            sample.slots().stream().filter(slot -> isShown.test(slot.name())).toList());
     List<OutboxStatus> outboxes =
         sample.outboxes().stream()
-            .filter(
-                outbox ->
-                    outbox.slots().isEmpty()
-                        || outbox.slots().stream().anyMatch(selection::selects))
+            .filter(outbox -> outbox.slots().isEmpty() || outbox.slots().stream().anyMatch(isShown))
             .map(outbox -> status(outbox, assessed, sample))
             .toList();
     return new Result(

@@ -6,6 +6,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.internal.url.InvalidUrlException;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -48,6 +50,19 @@ public record ServerAccess(String url, String user, Supplier<String> password) {
           "the parameter [%s], which the monitor sets itself".formatted(reserved.group(1)),
           "remove it");
     }
+  }
+
+  /** Removes the parameters that the constructor would reject from a URL. */
+  public static String withoutReserved(String url) {
+    int query = url.indexOf('?');
+    if (query < 0 || StoreUrl.isStoreUrl(url)) {
+      return url;
+    }
+    String kept =
+        Stream.of(url.substring(query + 1).split("&", -1))
+            .filter(parameter -> !RESERVED.matcher("&" + parameter).lookingAt())
+            .collect(Collectors.joining("&"));
+    return url.substring(0, query) + (kept.isEmpty() ? "" : "?" + kept);
   }
 
   /** Whether the server is a database other than PostgreSQL. */

@@ -14,9 +14,9 @@ final class ProgressRules {
   static final String CREATE_SLOTS_FIRST =
       "Create slots with schema/admin/3_slot.sql before the first write";
 
-  private static final String END_TRANSACTION =
+  static final String END_TRANSACTION =
       "Let it commit or roll back; a prepared transaction needs COMMIT PREPARED or ROLLBACK PREPARED";
-  private static final String TERMINATE =
+  static final String TERMINATE =
       "If it is abandoned, roll it back by passing its process ID to pg_terminate_backend";
 
   private ProgressRules() {}

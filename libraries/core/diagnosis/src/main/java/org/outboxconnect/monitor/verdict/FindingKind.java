@@ -7,28 +7,29 @@ import org.jspecify.annotations.Nullable;
 
 /** Everything that the monitor can find wrong. Each kind has a Prometheus rule and a runbook. */
 public enum FindingKind {
-  OLDEST_UNPUBLISHED_TOO_OLD("OutboxOldestUnpublishedTooOld"),
-  NEEDS_REPAIR("OutboxNeedsRepair"),
+  OLDEST_UNPUBLISHED_TOO_OLD("OutboxOldestUnpublishedTooOld", "relay-delayed"),
+  NEEDS_REPAIR("OutboxNeedsRepair", "outbox-problem"),
   POSSIBLE_GAP("OutboxPossibleGap"),
   FALLBACK_ROWS("OutboxFallbackRows"),
-  EVENTS_PARKED("OutboxEventsParked"),
-  EVENTS_QUARANTINED("OutboxEventsQuarantined"),
+  EVENTS_PARKED("OutboxEventsParked", "parked-events"),
+  EVENTS_QUARANTINED("OutboxEventsQuarantined", "quarantined-events"),
   PUBLISH_ERRORS("OutboxPublishErrors"),
   STATUS_UNKNOWN("OutboxStatusUnknown"),
   DEAD_LETTERS("OutboxDeadLetters"),
-  CONNECTOR_STOPPED("OutboxConnectorStopped"),
-  CONNECTOR_MISSING("OutboxConnectorMissing"),
+  CONNECTOR_STOPPED("OutboxConnectorStopped", "connector-not-running"),
+  CONNECTOR_MISSING("OutboxConnectorMissing", "no-connector"),
   CONNECT_UNREACHABLE("OutboxConnectUnreachable"),
   SERVER_UNREACHABLE("OutboxServerUnreachable"),
-  TASK_FAILED("OutboxTaskFailed", Verdict.TASK_FAILED),
-  SLOT_LOST("OutboxSlotLost", Verdict.SLOT_LOST),
-  SLOT_MISSING("OutboxSlotMissing", Verdict.SLOT_MISSING),
+  TASK_FAILED("OutboxTaskFailed", Verdict.TASK_FAILED, "connector-failed"),
+  SLOT_LOST("OutboxSlotLost", Verdict.SLOT_LOST, "outbox-problem"),
+  SLOT_MISSING("OutboxSlotMissing", Verdict.SLOT_MISSING, "outbox-problem"),
   GAP("OutboxSlotGap", Verdict.GAP),
-  OFFSET_BEYOND_WAL("OutboxOffsetBeyondWal", Verdict.GAP),
-  PUBLICATION_WRONG("OutboxPublicationWrong", Verdict.PUBLICATION_WRONG),
-  CONNECTOR_SKIPS_OUTBOX("OutboxConnectorSkipsOutbox", Verdict.PUBLICATION_WRONG),
+  OFFSET_BEYOND_WAL("OutboxOffsetBeyondWal", Verdict.GAP, "offset-ahead"),
+  PUBLICATION_WRONG("OutboxPublicationWrong", Verdict.PUBLICATION_WRONG, "outbox-problem"),
+  CONNECTOR_SKIPS_OUTBOX(
+      "OutboxConnectorSkipsOutbox", Verdict.PUBLICATION_WRONG, "outbox-filtered"),
   HORIZON("OutboxSlotHorizon", Verdict.HORIZON),
-  NO_CONSUMER("OutboxSlotNoConsumer", Verdict.NO_CONSUMER),
+  NO_CONSUMER("OutboxSlotNoConsumer", Verdict.NO_CONSUMER, "slot-inactive"),
   FROZEN_CONSUMER("OutboxConsumerFrozen", Verdict.FROZEN_CONSUMER),
   COMMIT_BLOCKED("OutboxCommitBlocked", Verdict.COMMIT_BLOCKED),
   TRANSACTION_PINNED("OutboxTransactionPinned", Verdict.TRANSACTION_PINNED),
@@ -69,13 +70,23 @@ public enum FindingKind {
 
   private final String alertName;
   private final Verdict verdict;
+  private final @Nullable String ruleName;
 
   FindingKind(String alertName) {
     this(alertName, Verdict.UNKNOWN);
   }
 
+  FindingKind(String alertName, String ruleName) {
+    this(alertName, Verdict.UNKNOWN, ruleName);
+  }
+
   FindingKind(String alertName, Verdict verdict) {
+    this(alertName, verdict, null);
+  }
+
+  FindingKind(String alertName, Verdict verdict, @Nullable String ruleName) {
     this.alertName = alertName;
+    this.ruleName = ruleName;
     this.verdict = verdict;
   }
 
@@ -105,6 +116,19 @@ public enum FindingKind {
   /** The stable name in metrics and JSON. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * The name of this condition in {@code outboxctl doctor}. It is the label with hyphens, unless
+   * another name was released.
+   */
+  public String rule() {
+    return ruleName == null ? label().replace('_', '-') : ruleName;
+  }
+
+  /** Whether it is a cause or an effect of an outbox that delivers nothing. */
+  public boolean isAboutDelivery() {
+    return CAUSES_FIRST.contains(this);
   }
 
   /** The name of the Prometheus alert. */

@@ -1,0 +1,76 @@
+package org.outboxconnect.monitor.verdict;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.outboxconnect.monitor.sample.Lsn;
+import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
+import org.outboxconnect.monitor.sample.ServerSample;
+import org.outboxconnect.monitor.sample.SlotSample;
+
+/**
+ * Diagnoses a slot from one sample, where the monitor's rules would wait for a trend. These rules
+ * are for a command that runs once, and so has no history.
+ */
+public final class SingleSampleRules {
+
+  private SingleSampleRules() {}
+
+  /** Returns what one sample shows to be wrong with a slot. */
+  public static Stream<Diagnosis> of(ServerSample sample, SlotSample slot, Thresholds limits) {
+    return slot.isLost()
+        ? Stream.empty()
+        : Stream.of(unread(sample, slot), transaction(sample, slot, limits))
+            .flatMap(Optional::stream);
+  }
+
+  /** Only the one-table setup needs this rule, because it has no heartbeats that show a delay. */
+  private static Optional<Diagnosis> unread(ServerSample sample, SlotSample slot) {
+    return OutboxRules.when(
+        sample.isOneTableSlot(slot.name()) && !slot.use().active(),
+        FindingKind.NO_CONSUMER,
+        Severity.WARNING,
+        "Events are not being published: no connector is reading the slot",
+        "Start or resume the connector. If its task has failed, fix the cause in its trace, and restart it");
+  }
+
+  /**
+   * Names the oldest write transaction if the slot retains more than a segment that its connector
+   * has confirmed, and if that transaction is old or the slot's limit is near.
+   */
+  private static Optional<Diagnosis> transaction(
+      ServerSample sample, SlotSample slot, Thresholds limits) {
+    Lsn restart = slot.holds().restart();
+    Lsn confirmed = slot.holds().confirmed();
+    Oldest oldest = OldestTransaction.of(sample.around()).orElse(null);
+    if (restart == null || confirmed == null || oldest == null) {
+      return Optional.empty();
+    }
+    long pinned = confirmed.minus(restart);
+    Long headroom = slot.wal().safeBytes();
+    boolean isOld = oldest.age().compareTo(limits.transactionWarning()) >= 0;
+    boolean isLimitNear = headroom != null && isLimitNear(pinned, headroom, oldest.age(), limits);
+    return OutboxRules.when(
+        pinned > sample.around().knownSettings().segmentBytes() && (isOld || isLimitNear),
+        FindingKind.TRANSACTION_PINNED,
+        Severity.WARNING,
+        "WAL is accumulating: the write transaction of %s has been open for %s"
+            .formatted(OldestTransaction.named(oldest), OutboxRules.text(oldest.age())),
+        ProgressRules.END_TRANSACTION,
+        ProgressRules.TERMINATE);
+  }
+
+  /**
+   * Whether the transaction has used more than half of the limit, or would reach it soon at its
+   * pace so far. The pace of a young transaction says nothing, because a slot releases WAL in
+   * steps.
+   */
+  private static boolean isLimitNear(long pinned, long headroom, Duration age, Thresholds limits) {
+    if (pinned > headroom) {
+      return true;
+    }
+    double secondsLeft = (double) headroom / pinned * age.toSeconds();
+    return age.compareTo(limits.confirmFlat()) >= 0
+        && secondsLeft < limits.exhaustionWarning().toSeconds();
+  }
+}

@@ -1,0 +1,96 @@
+package org.outboxconnect.operations.internal.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.operations.internal.Ctl;
+import org.outboxconnect.operations.internal.Installation;
+
+/** Checks that status and doctor name the conditions that only the monitor's rules find. */
+@Tag("extended")
+class AgreementIT {
+
+  @RegisterExtension final Installation db = new Installation();
+
+  @Test
+  void should_mention_a_recent_publish_error_without_changing_the_exit_code() throws Exception {
+    withSlotThatIsUpToDate();
+    int before = ctl().run("status").code();
+    db.run(
+        "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'");
+
+    assertThat(ctl().run("status").exits(before).text())
+        .contains("TimeoutException", FindingKind.PUBLISH_ERRORS.runbook())
+        .doesNotContain("Nothing needs attention");
+  }
+
+  @Test
+  void should_name_the_transaction_that_takes_a_slot_towards_its_limit() throws Exception {
+    withSlotThatIsUpToDate();
+    try (Connection open = db.dataSource().getConnection();
+        Statement statement = open.createStatement()) {
+      db.run("ALTER SYSTEM SET max_slot_wal_keep_size = '96MB'", "SELECT pg_reload_conf()");
+      open.setAutoCommit(false);
+      statement.execute("SET application_name = 'nightly-import'");
+      statement.execute("CREATE TABLE imported AS SELECT 1");
+      assertThat(ctl().run("doctor").text()).doesNotContain("nightly-import");
+      for (int segment = 0; segment < 5; segment++) {
+        db.run("SELECT outbox_beat('outbox')", "SELECT pg_switch_wal()");
+      }
+      confirmEverything();
+
+      assertThat(ctl().run("doctor").err())
+          .contains("nightly-import", FindingKind.TRANSACTION_PINNED.runbook());
+      assertThat(ctl().run("status").err()).contains("nightly-import");
+      assertThat(ctl().run("doctor", "--ignore", "transaction-pinned").text())
+          .doesNotContain("nightly-import", "no rule has that name");
+    } finally {
+      db.run("ALTER SYSTEM RESET max_slot_wal_keep_size", "SELECT pg_reload_conf()");
+    }
+  }
+
+  @Test
+  void should_diagnose_the_one_table_setup() throws Exception {
+    db.run(
+        Files.readString(Installation.ROOT.resolve("schema/one-table/outbox.sql"))
+            .replace("my_service", "CURRENT_USER"));
+    assertThat(ctl().run("status").exits(1).out()).contains("the slot does not exist");
+    assertThat(ctl().run("doctor").exits(1).out())
+        .contains("the slot does not exist", "one-table.md#after-a-lost-slot")
+        .doesNotContain("not-installed");
+
+    db.run("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+    assertThat(ctl().run("doctor").exits(1).out()).contains("slot-inactive");
+
+    db.run(
+        "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s'"
+            .formatted(db.name(), Installation.PASSWORD));
+    db.start(db.connector("outbox-one-table.json").with("database.user", db.name()));
+    db.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'outbox'");
+    assertThat(db.ctl().run("status").exits(0).out())
+        .containsPattern("public.outbox +one_table +%s .RUNNING.".formatted(db.name()))
+        .contains("Nothing needs attention");
+    assertThat(db.ctl().run("doctor").exits(0).out()).contains("No findings", "Trends");
+  }
+
+  private void withSlotThatIsUpToDate() throws SQLException {
+    db.installSchema();
+    db.run("SELECT outbox_beat('outbox')");
+    confirmEverything();
+  }
+
+  private void confirmEverything() throws SQLException {
+    db.run("SELECT pg_replication_slot_advance('outbox', pg_current_wal_flush_lsn())");
+  }
+
+  private Ctl ctl() {
+    return db.ctl().withoutConnect().withoutKafka();
+  }
+}
