@@ -37,9 +37,12 @@ final class FailuresAhead {
       return Optional.empty();
     }
     FailureAction action = outages.action(pending.readable(), failure);
+    if (action == FailureAction.RETRY) {
+      pending.attemptsAhead++;
+    }
     boolean retries =
         action == FailureAction.WAIT
-            || (action == FailureAction.RETRY && pending.failuresAhead < settings.attempts());
+            || (action == FailureAction.RETRY && pending.attemptsAhead < settings.attempts());
     return retries
         ? Optional.of(settings.backoff().after(pending.failuresAhead))
         : Optional.empty();

@@ -128,8 +128,13 @@ final class KeyScheduler<R> {
    */
   private int maxRetries = 1;
 
-  /** Whether the last record that started ahead was a retry. Retries and new records alternate. */
-  private boolean wasRetry;
+  private long lastRetryStartedAt;
+
+  /**
+   * Until when new records come before retries. A retry that has failed yields for as long as it
+   * took, so that slow failures cannot use up a thread that healthy keys need.
+   */
+  private long retriesYieldUntil = Long.MIN_VALUE;
 
   private boolean isTurnTaken;
   private boolean isTurnAlone;
@@ -262,7 +267,9 @@ final class KeyScheduler<R> {
       window.startTurn(lowest);
       return started(window, lowest, isAlone ? Mode.TURN_ALONE : Mode.TURN);
     }
-    return wasRetry ? nextReady().or(() -> nextRetry(now)) : nextRetry(now).or(this::nextReady);
+    return now <= retriesYieldUntil
+        ? nextReady().or(() -> nextRetry(now))
+        : nextRetry(now).or(this::nextReady);
   }
 
   private Optional<Task<R>> nextReady() {
@@ -270,9 +277,15 @@ final class KeyScheduler<R> {
   }
 
   private Optional<Task<R>> nextRetry(long now) {
-    return runningRetries < maxRetries
-        ? nextAhead(window -> window.startRetry(now), Mode.RETRY_AHEAD)
-        : Optional.empty();
+    if (runningRetries >= maxRetries) {
+      return Optional.empty();
+    }
+    Optional<Task<R>> retry = nextAhead(window -> window.startRetry(now), Mode.RETRY_AHEAD);
+    if (retry.isPresent()) {
+      runningRetries++;
+      lastRetryStartedAt = now;
+    }
+    return retry;
   }
 
   private Optional<Task<R>> nextAhead(
@@ -280,8 +293,6 @@ final class KeyScheduler<R> {
     for (PartitionWindow<R> window : windows.values()) {
       Entry<R> entry = draining.contains(window.partition) ? null : start.apply(window);
       if (entry != null) {
-        wasRetry = mode == Mode.RETRY_AHEAD;
-        runningRetries += wasRetry ? 1 : 0;
         return started(window, entry, mode);
       }
     }
@@ -329,21 +340,22 @@ final class KeyScheduler<R> {
   }
 
   /** Ends a task that ran ahead, and has failed. Its key waits for the record's turn. */
-  void failed(Task<R> task) {
-    releaseFailed(task.mode);
+  void failed(Task<R> task, long now) {
+    releaseFailed(task.mode, now);
     task.window.block(task.entry);
   }
 
-  /** Like {@link #failed(Task)}, but the record runs ahead again unless its turn comes first. */
-  void failed(Task<R> task, long retryAt) {
-    releaseFailed(task.mode);
-    task.window.blockUntil(task.entry, retryAt);
+  /** Like {@link #failed}, but the record runs ahead again unless its turn comes first. */
+  void failedForNow(Task<R> task, long now, long backoff) {
+    releaseFailed(task.mode, now);
+    task.window.blockUntil(task.entry, now + backoff);
   }
 
-  private void releaseFailed(Mode mode) {
+  private void releaseFailed(Mode mode, long now) {
     release(mode);
     if (mode == Mode.RETRY_AHEAD) {
       maxRetries = Math.max(1, maxRetries / 2);
+      retriesYieldUntil = now + (now - lastRetryStartedAt);
     }
   }
 

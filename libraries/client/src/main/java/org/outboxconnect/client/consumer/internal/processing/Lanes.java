@@ -234,9 +234,9 @@ final class Lanes {
         pending.failure = failure;
       }
       if (backoff.isPresent()) {
-        scheduler.failed(task, now() + backoff.get().toNanos());
+        scheduler.failedForNow(task, now(), backoff.get().toNanos());
       } else {
-        scheduler.failed(task);
+        scheduler.failed(task, now());
       }
     };
   }

@@ -17,6 +17,9 @@ final class Pending {
   /** How often it has failed while it ran ahead. These failures are not stored. */
   int failuresAhead;
 
+  /** How many of those failures did not mean a wait for a service. */
+  int attemptsAhead;
+
   /** Whether it has been postponed, so that its attempts are counted before they run. */
   boolean isRetry;
 

@@ -122,8 +122,8 @@ final class SimulatedMember {
       return restored(lane);
     } else if (!callHandler(record)) {
       return world.random.nextInt(4) == 0
-          ? () -> scheduler.failed(task)
-          : () -> scheduler.failed(task, world.now + world.random.nextInt(50));
+          ? () -> scheduler.failed(task, world.now)
+          : () -> scheduler.failedForNow(task, world.now, world.random.nextInt(50));
     } else if (isBehind(task.partition(), task.checkpoint())
         && !world.has(SchedulerDefect.OMITS_THE_CHECK_OF_THE_CHECKPOINT)) {
       return restored(lane);
