@@ -21,6 +21,12 @@ final class OffsetSchedule {
 
   static final Duration INTERVAL = Duration.ofMinutes(20);
 
+  /**
+   * How long the offsets of a new connection are watched. It may belong to another reader, which
+   * advances the slot past them only once it confirms something.
+   */
+  private static final Duration PROBATION = Duration.ofMinutes(2);
+
   private @Nullable Match match;
 
   /** Identifies the connection that reads a slot. */
@@ -36,8 +42,10 @@ final class OffsetSchedule {
     }
   }
 
-  /** The last offset that was read, which did fit the slot. */
-  private record Match(Reader reader, Instant at) {}
+  /**
+   * The first and the last of the consecutive polls at which the offset did fit a reader's slot.
+   */
+  private record Match(Reader reader, Instant since, Instant at) {}
 
   /** Whether the offsets must be requested after this sample of the server. */
   boolean isDue(ServerSample sample, String slot) {
@@ -46,7 +54,8 @@ final class OffsetSchedule {
       return true;
     }
     Duration age = Duration.between(last.at(), sample.takenAt());
-    return age.isNegative() || age.compareTo(INTERVAL) >= 0;
+    boolean isNew = Duration.between(last.since(), last.at()).compareTo(PROBATION) < 0;
+    return isNew || age.isNegative() || age.compareTo(INTERVAL) >= 0;
   }
 
   /**
@@ -58,12 +67,15 @@ final class OffsetSchedule {
     boolean fits =
         offset != null
             && sample.slot(slot).filter(found -> fits(offset, found, sample)).isPresent();
-    match =
-        fits
-            ? Reader.of(sample, slot)
-                .map(reader -> new Match(reader, sample.takenAt()))
-                .orElse(null)
-            : null;
+    Reader reader = fits ? Reader.of(sample, slot).orElse(null) : null;
+    Match last = match;
+    Instant now = sample.takenAt();
+    if (reader == null) {
+      match = null;
+    } else {
+      match =
+          new Match(reader, last != null && last.reader().equals(reader) ? last.since() : now, now);
+    }
   }
 
   /** Whether an offset lies between a slot's confirmed LSN and the end of WAL. */

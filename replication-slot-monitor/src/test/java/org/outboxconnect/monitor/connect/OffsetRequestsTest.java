@@ -36,7 +36,7 @@ class OffsetRequestsTest {
     offsetIs(look.head);
     clusters = ConnectClusters.of(List.of(config()), Duration.ofMinutes(1), InstantSource.system());
     connectors = clusters.of("orders");
-    assertThat(poll().committed()).isEqualTo(new Lsn(look.head));
+    passProbation();
   }
 
   @AfterEach
@@ -52,7 +52,7 @@ class OffsetRequestsTest {
       look.write(Look.MB).consume();
       assertThat(poll().committed()).isNull();
     }
-    assertThat(offsetRequests()).isEqualTo(1);
+    assertThat(offsetRequests()).isEqualTo(3);
     assertThat(clusters.statuses().get(0).sample().value().map(ConnectSample::committed))
         .contains(first);
 
@@ -77,8 +77,25 @@ class OffsetRequestsTest {
     assertThat(List.of(poll(), poll())).allMatch(sample -> sample.committed() != null);
 
     offsetIs(look.head);
-    assertThat(poll().committed()).isNotNull();
+    passProbation();
     assertThat(poll().committed()).isNull();
+  }
+
+  @Test
+  void should_notice_another_reader_that_advances_the_slot_only_after_its_first_poll() {
+    look.pid++;
+    poll();
+    look.write(Look.MB).consume();
+
+    for (int minute = 0; minute < 5; minute++) {
+      assertThat(poll().committed()).isNotNull();
+    }
+  }
+
+  private void passProbation() {
+    for (int minute = 0; minute <= 2; minute++) {
+      assertThat(poll().committed()).isEqualTo(new Lsn(look.head));
+    }
   }
 
   @Test

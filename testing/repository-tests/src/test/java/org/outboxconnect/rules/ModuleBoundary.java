@@ -222,6 +222,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               URLS,
               STORE_ADMIN,
               "org.postgresql..",
+              "javax.net.ssl..",
               "org.outboxconnect.schema.internal.."),
           of(
               "operations/scan",

@@ -174,7 +174,18 @@ final class DatabaseChecks {
     }
     MonitorView monitor = MonitorView.of(context);
     List<String> oneTable = monitor.oneTableOutboxes().stream().map(MonitorView::name).toList();
-    monitor.beyond(oneTable, List.of()).forEach(report::add);
+    if (!monitor.failure().isEmpty()) {
+      report.unchecked("The one-table setup", monitor.failure());
+    }
+    // Beside an inbox, earlier releases overlooked such an outbox and exited with 0.
+    boolean isAdvice = context.store().inbox().isInstalled();
+    for (Finding found : monitor.beyond(oneTable, List.of())) {
+      if (isAdvice) {
+        report.advise(found.rule(), found.subject() + ": " + found.message());
+      } else {
+        report.add(found);
+      }
+    }
     StoreChecks.run(
         new PostgresAdmin(database),
         found -> {

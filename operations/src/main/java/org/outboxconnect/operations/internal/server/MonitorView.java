@@ -32,10 +32,18 @@ public final class MonitorView {
     StoreUrl url = context.storeUrl();
     ServerAccess access =
         new ServerAccess(
-            ServerAccess.withoutReserved(url.url()),
+            preferringPrimary(ServerAccess.withoutReserved(url.url())),
             Objects.toString(url.user(), ""),
             () -> Objects.toString(url.password(), ""));
     return new MonitorView(Checkup.of(access, context.terminal().clock()));
+  }
+
+  /** Chooses among several hosts as {@link PostgresDatabase} does. */
+  private static String preferringPrimary(String url) {
+    boolean hasSeveralHosts = url.matches("jdbc:postgresql://[^/?]*,.*");
+    return hasSeveralHosts && !url.contains("targetServerType=")
+        ? url + (url.contains("?") ? "&" : "?") + "targetServerType=preferPrimary"
+        : url;
   }
 
   /** Why the poll has failed; empty if it has not. */

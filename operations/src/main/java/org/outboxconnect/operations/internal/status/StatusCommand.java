@@ -86,7 +86,7 @@ public final class StatusCommand extends Subcommand {
         selected.allBesideInbox(store), limit(), outbox -> List.of(), (outbox, found) -> found);
     report.addInbox(store.inbox());
     store.check().stream().filter(Finding::isError).forEach(report::add);
-    report.addAdvice(MonitorView.of(context), maxDelay != null);
+    report.addAdvice(poll(context), maxDelay != null);
     return report.print(
         context.output(),
         context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
@@ -108,13 +108,13 @@ public final class StatusCommand extends Subcommand {
         (outbox, found) ->
             new StandbySlots(database, Registry.get(database, outbox)).explain(found);
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
-    MonitorView monitor = MonitorView.of(context);
+    MonitorView monitor = poll(context);
     List<OutboxSample> oneTable =
         database.schemasWith("outbox_registry").isEmpty() && !selected.isGiven()
             ? monitor.oneTableOutboxes()
             : List.of();
     for (OutboxSample outbox : oneTable) {
-      report.addOneTable(monitor, MonitorView.name(outbox), connectors(context, outbox));
+      report.addOneTable(MonitorView.name(outbox), connectors(context, outbox));
       isEmbeddedOnly = false;
     }
     if (homes.size() < 2 && oneTable.isEmpty()) {
@@ -140,6 +140,10 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
+    // Beside an inbox, earlier releases overlooked such an outbox and exited with 0.
+    if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
+      report.promoteAdvice();
+    }
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
     ExitCode code = report.print(context.output(), connectFailure == null ? unchecked : null);
@@ -147,6 +151,14 @@ public final class StatusCommand extends Subcommand {
       throw connectFailure;
     }
     return code;
+  }
+
+  private static MonitorView poll(Context context) {
+    MonitorView monitor = MonitorView.of(context);
+    if (!monitor.failure().isEmpty()) {
+      context.output().warning("The monitor's rules were not checked: " + monitor.failure());
+    }
+    return monitor;
   }
 
   private @Nullable Duration limit() {
@@ -209,13 +221,25 @@ public final class StatusCommand extends Subcommand {
       return List.of("(UNKNOWN)");
     }
     String database = context.database().url().database();
-    return withStates(
-        MonitorView.name(outbox),
+    List<Connector> readers =
         cluster.stream()
             .filter(
                 each -> each.model().readsSlot() && outbox.slots().stream().anyMatch(each::mayRead))
             .filter(each -> ConnectorModel.mayEqual(each.model().database(), database))
-            .toList());
+            .toList();
+    for (Connector each : readers) {
+      if (!each.state().equals("RUNNING")) {
+        report.advise(
+            new Finding(
+                true,
+                "connector-not-running",
+                MonitorView.name(outbox),
+                "Connector %s is %s".formatted(each.name(), each.state()),
+                "Events wait",
+                "run `outboxctl doctor`"));
+      }
+    }
+    return withStates(readers);
   }
 
   /** Returns an outbox's connectors, each with its state. */
@@ -244,18 +268,18 @@ public final class StatusCommand extends Subcommand {
           "no connector relays it",
           "run `outboxctl install --outbox %s`".formatted(TerminalText.shellWord(outbox.table())));
     }
-    return withStates(outbox.table(), connectors);
-  }
-
-  private List<String> withStates(String table, List<Connector> connectors) {
     for (Connector each : connectors) {
       if (!each.state().equals("RUNNING")) {
         report.note(
-            table,
+            outbox.table(),
             "connector %s is %s".formatted(each.name(), each.state()),
             "run `outboxctl doctor`");
       }
     }
+    return withStates(connectors);
+  }
+
+  private static List<String> withStates(List<Connector> connectors) {
     return connectors.stream().map(each -> "%s (%s)".formatted(each.name(), each.state())).toList();
   }
 }

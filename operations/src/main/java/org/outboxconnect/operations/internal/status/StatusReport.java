@@ -183,9 +183,18 @@ final class StatusReport {
   }
 
   /** Adds an outbox of the one-table setup, which only the monitor's rules can diagnose. */
-  void addOneTable(MonitorView monitor, String name, List<String> connectors) {
+  void addOneTable(String name, List<String> connectors) {
     outboxes.add(new OutboxRow(name, "one_table", connectors, List.of(), null, 0, 0, 0, null));
-    monitor.beyond(List.of(name), reported).forEach(this::add);
+  }
+
+  /** Turns the advice into findings, which change the exit code. */
+  void promoteAdvice() {
+    advice.forEach(this::add);
+    advice.clear();
+  }
+
+  void advise(Finding finding) {
+    advice.add(finding);
   }
 
   boolean isEmpty() {

@@ -12,6 +12,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.stack.postgres.PgBouncer;
+import org.outboxconnect.testing.RequiredTool;
 
 /** Checks that status and doctor name the conditions that only the monitor's rules find. */
 @Tag("extended")
@@ -58,9 +60,7 @@ class AgreementIT {
 
   @Test
   void should_diagnose_the_one_table_setup() throws Exception {
-    db.run(
-        Files.readString(Installation.ROOT.resolve("schema/one-table/outbox.sql"))
-            .replace("my_service", "CURRENT_USER"));
+    createOneTable();
     assertThat(ctl().run("status").exits(1).out()).contains("the slot does not exist");
     assertThat(ctl().run("doctor").exits(1).out())
         .contains("the slot does not exist", "one-table.md#after-a-lost-slot")
@@ -78,6 +78,33 @@ class AgreementIT {
         .containsPattern("public.outbox +one_table +%s .RUNNING.".formatted(db.name()))
         .contains("Nothing needs attention");
     assertThat(db.ctl().run("doctor").exits(0).out()).contains("No findings", "Trends");
+  }
+
+  @Test
+  void should_keep_the_exit_code_of_a_database_with_an_inbox() throws Exception {
+    createOneTable();
+    ctl().run("install", "--inbox-only", "--yes").exits(0);
+
+    assertThat(ctl().run("status").exits(0).err()).contains("the slot does not exist");
+    assertThat(ctl().run("doctor").exits(0).err()).contains("the slot does not exist");
+  }
+
+  @Test
+  @RequiredTool("pgbouncer")
+  void should_apply_the_rules_behind_a_pooler_that_refuses_startup_options() throws Exception {
+    createOneTable();
+    try (PgBouncer pooler = PgBouncer.before(db.postgres(), db.name())) {
+      String url = "postgres://anybody@127.0.0.1:%d/%s".formatted(pooler.port(), db.name());
+
+      assertThat(ctl().with("OUTBOXCTL_URL", url).run("status").exits(1).out())
+          .contains("the slot does not exist");
+    }
+  }
+
+  private void createOneTable() throws Exception {
+    db.run(
+        Files.readString(Installation.ROOT.resolve("schema/one-table/outbox.sql"))
+            .replace("my_service", "CURRENT_USER"));
   }
 
   private void withSlotThatIsUpToDate() throws SQLException {

@@ -1,5 +1,6 @@
 package org.outboxconnect.monitor.probe;
 
+import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Properties;
@@ -52,7 +53,7 @@ final class Login {
     properties.setProperty("tcpKeepAlive", "true");
     properties.setProperty("options", SESSION.startupOptions());
     try {
-      return Session.on(DriverManager.getConnection(server.url(), properties), SESSION);
+      return Session.on(connect(server.url(), properties), SESSION);
     } catch (SQLException failure) {
       // The driver refuses SCRAM without a password (08004); the server refuses other methods.
       if (password.isEmpty()
@@ -66,6 +67,23 @@ final class Login {
             failure);
       }
       throw failure;
+    }
+  }
+
+  /**
+   * Connects, and repeats that without the startup options if they are refused as a protocol
+   * violation. PgBouncer does that unless it is configured to ignore them.
+   */
+  private static Connection connect(String url, Properties properties) throws SQLException {
+    try {
+      return DriverManager.getConnection(url, properties);
+    } catch (SQLException failure) {
+      if (!"08P01".equals(failure.getSQLState())
+          || !String.valueOf(failure.getMessage()).contains("startup parameter")) {
+        throw failure;
+      }
+      properties.remove("options");
+      return DriverManager.getConnection(url, properties);
     }
   }
 }
