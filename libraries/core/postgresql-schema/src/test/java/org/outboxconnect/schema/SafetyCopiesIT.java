@@ -137,10 +137,11 @@ class SafetyCopiesIT {
             database.texts(
                 "SELECT created_at, tags, tenant, raw FROM outbox WHERE payload = 'null'"))
         .containsExactly(createdAt + "|\"a\"=>\"1\"|blue|{\"b\":  1, \"a\": 2}");
-    assertThat(DecodedInserts.next(database.admin(), "outbox", "outbox")).isEmpty();
     assertThat(CdcRelay.publishFallbackRows(database.admin())).containsExactly("null", "1.50", "3");
     assertThat(database.texts(COPIES)).isEmpty();
     assertThat(database.texts(GAP)).containsExactly("null");
+    // This comes last, because it advances the slot as a foreign reader would, which is a gap.
+    assertThat(DecodedInserts.next(database.admin(), "outbox", "outbox")).isEmpty();
   }
 
   @Test

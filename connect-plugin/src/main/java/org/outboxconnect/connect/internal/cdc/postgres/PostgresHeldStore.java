@@ -136,8 +136,8 @@ record PostgresHeldStore(
     json.append("{\"id\":\"").append(row.id()).append("\",\"hash\":").append(row.aggregate());
     if (row.lsn() != 0) {
       json.append(",\"lsn\":\"").append(PgOutput.lsnText(row.lsn())).append('"');
-      json.append(",\"unless_discarded\":true");
     }
+    json.append(",\"unless_discarded\":true");
     if (row.commitMicros() != 0) {
       json.append(",\"micros\":").append(row.commitMicros());
     }
