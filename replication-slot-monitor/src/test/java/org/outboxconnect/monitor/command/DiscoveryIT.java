@@ -207,6 +207,16 @@ class DiscoveryIT {
   }
 
   @Test
+  void should_measure_the_safety_copies() throws Exception {
+    sql(
+        "INSERT INTO outbox_copies SELECT '0/1', now(), 'outbox', 1, 0, n, gen_random_uuid(), to_json(repeat('x', 1000)) FROM generate_series(1, 1000) AS n",
+        "ANALYZE outbox_copies");
+
+    assertThat(poll().servers().get(0).look().sample().around().copiesBytes().value())
+        .hasValueSatisfying(bytes -> assertThat(bytes).isBetween(1_000_000L, 2_000_000L));
+  }
+
+  @Test
   void should_report_a_gap_until_it_is_acknowledged() throws Exception {
     sql("SELECT outbox_note_gap('outbox', 'the slot was recreated')");
     beat();

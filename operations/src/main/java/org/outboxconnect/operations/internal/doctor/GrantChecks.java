@@ -25,6 +25,14 @@ final class GrantChecks {
         ELSE EXISTS (SELECT FROM pg_proc WHERE pronamespace = relnamespace AND relname::text = substring(proname FROM '^(.*)_(?:write|append|emit)(?:_bytes|_tombstone)?(?:_to)?$')
                      AND starts_with(prosrc, '-- Made by outbox_create') AND NOT has_function_privilege(role, pg_proc.oid, 'EXECUTE')) END
       """;
+
+  /** An administrator is a member too, but only to pass the role on. */
+  private static final String NOT_INHERITING =
+      """
+      SELECT DISTINCT member::regrole::text FROM pg_auth_members
+      WHERE roleid = to_regrole(?) AND NOT admin_option AND NOT pg_has_role(member, roleid, 'USAGE') ORDER BY 1
+      """;
+
   private static final String EMITTERS =
       """
       SELECT oid::regprocedure::text FROM pg_proc WHERE proname = 'pg_logical_emit_message' AND pronamespace = 'pg_catalog'::regnamespace
@@ -90,10 +98,28 @@ final class GrantChecks {
           "It can read the payloads of another service",
           "run `outboxctl install`, which ends that grant and prints how to keep it");
     }
+    writersWithoutInheritance();
     new StrayGrants(database, report, roles).run();
     report.ifPermitted("Other logins' access", new AccessChecks(database, report, roles)::run);
     if (outboxes.stream().anyMatch(Outbox::messages)) {
       messages();
+    }
+  }
+
+  private void writersWithoutInheritance() throws SQLException {
+    String writer = roles.name("writer");
+    // From PostgreSQL 16 on, each grant has its own setting.
+    boolean isPerGrant = database.number("SHOW server_version_num") >= 160_000;
+    for (String member : database.query(NOT_INHERITING, row -> row.getString(1), writer)) {
+      report.advise(
+          "writer-noinherit",
+          "Role %s is a member of %s without inheriting its privileges, so it can write events only after SET ROLE. [Hint: run `%s`]"
+              .formatted(
+                  member,
+                  writer,
+                  isPerGrant
+                      ? "GRANT %s TO %s WITH INHERIT TRUE".formatted(writer, member)
+                      : "ALTER ROLE %s INHERIT".formatted(member)));
     }
   }
 

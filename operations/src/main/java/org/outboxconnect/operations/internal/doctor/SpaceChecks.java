@@ -4,7 +4,10 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Tables that have kept the space of a backlog, because vacuum does not truncate them. */
+/**
+ * Checks the storage of our tables: the space that vacuum does not return after a backlog, and
+ * indexes whose rebuild has failed.
+ */
 record SpaceChecks(PostgresDatabase database, Report report) {
 
   /**
@@ -22,9 +25,26 @@ record SpaceChecks(PostgresDatabase database, Report report) {
       ORDER BY 1
       """;
 
+  private static final String INVALID_INDEXES =
+      """
+      SELECT format('%s.%I', relnamespace::regnamespace, relname) FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid
+      WHERE NOT indisvalid AND relkind = 'i'
+        AND (coalesce(pg_partition_root(indrelid), indrelid) = ANY (?::text[]::regclass[]) OR indrelid IN (SELECT relation FROM outbox_installed_objects()))
+      ORDER BY 1
+      """;
+
   private record Table(String name, String size) {}
 
   void run(List<String> outboxes) throws SQLException {
+    for (String index :
+        database.query(
+            INVALID_INDEXES, row -> row.getString(1), (Object) outboxes.toArray(String[]::new))) {
+      boolean isLeftover = index.matches(".*_cc(new|old)\\d*\"?");
+      report.advise(
+          "index-invalid",
+          "Index %1$s is invalid, so it slows writes but no query uses it. [Hint: unless it is being built right now, run `%2$s INDEX CONCURRENTLY %1$s`]"
+              .formatted(index, isLeftover ? "DROP" : "REINDEX"));
+    }
     for (Table table :
         database.query(
             MOSTLY_EMPTY,

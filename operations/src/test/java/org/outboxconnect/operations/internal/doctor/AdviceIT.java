@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
+import org.outboxconnect.operations.internal.Operator;
 import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
@@ -52,6 +53,25 @@ class AdviceIT {
     }
     assertThat(ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err())
         .doesNotContain("is outdated");
+  }
+
+  @Test
+  void should_repair_an_invalid_index_and_a_writer_that_does_not_inherit() throws Exception {
+    shop.installSchema();
+    shop.run(
+        "CREATE ROLE %s NOINHERIT IN ROLE outbox_writer".formatted(shop.name()),
+        "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'outbox_copies_pkey'::regclass");
+    Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+
+    String advice = ctl.run("doctor", "--ignore", "slot-inactive").exits(0).err();
+    for (String command : Operator.commands(advice)) {
+      if (command.contains("INHERIT") || command.contains("INDEX")) {
+        shop.run(command);
+      }
+    }
+
+    assertThat(advice).contains("outbox_copies_pkey is invalid", "without inheriting");
+    assertThat(ctl.run("doctor").err()).doesNotContain("is invalid", "without inheriting");
   }
 
   @Test

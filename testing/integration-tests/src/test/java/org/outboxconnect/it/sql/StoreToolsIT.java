@@ -75,6 +75,22 @@ class StoreToolsIT {
   }
 
   @Test
+  void should_agree_on_an_idle_outbox_without_a_relay_and_keep_findings_when_a_check_fails()
+      throws Exception {
+    database = new TestDatabase(SqlProduct.SQLITE);
+    url = database.url();
+    outboxctl(0, "install --yes");
+
+    assertThat(outboxctl(1, "status")).contains("No relay is polling it");
+    assertThat(outboxctl(1, "doctor")).contains("no-relay");
+    assertThat(Tools.run(1, Tools.MONITOR, "check --url " + url, SqlProduct.SQLITE))
+        .contains("no relay is polling the outbox");
+
+    database.run("DROP INDEX outbox_unpublished");
+    assertThat(outboxctl(1, "doctor")).contains("tables-missing", "Not checked. The database");
+  }
+
+  @Test
   @RequiredTool("mysqld")
   void should_relay_and_monitor_on_mysql() throws Exception {
     useMySql();

@@ -177,7 +177,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
             suspects.contains(failed.event())
                 ? suspects.narrowedTo(failed.event())
                 : suspects.with(failed.event())),
-        failure + " The event is retried before it can be parked.");
+        failure + " Once the task runs again, it retries the event before it can park it.");
   }
 
   /**

@@ -196,7 +196,8 @@ public final class ServerPoller implements AutoCloseable {
             current.ask(ServerProbes::statistics),
             current.ask(ServerProbes::archiver),
             walDirectory.reading(current, now),
-            current.ask(ServerProbes::lacksStandbys));
+            current.ask(ServerProbes::lacksStandbys),
+            current.ask(ServerProbes::copiesBytes));
     boolean standby = found.position().standby();
     Discovery registered = registry.read(current, standby);
     Discovery discovery = registered.with(standalone.read(current, registered, standby));

@@ -69,6 +69,22 @@ final class ServerProbes {
             session.list(SynchronousStandbys.CONNECTED_QUERY, row -> row.text("application_name")));
   }
 
+  /**
+   * Reads the size of the safety copies from the statistics of the last vacuum or analyze.
+   * Measuring the files would wait for a lock on the table.
+   */
+  static long copiesBytes(Session session) throws SQLException {
+    return session.one(
+        """
+      SELECT coalesce(sum(part.relpages), 0)::int8 * pg_catalog.current_setting('block_size')::int8 AS bytes
+      FROM pg_catalog.pg_class AS copies
+      JOIN pg_catalog.pg_class AS part ON part.oid = ANY (ARRAY[copies.oid, copies.reltoastrelid]
+        || ARRAY(SELECT indexrelid FROM pg_catalog.pg_index WHERE indrelid IN (copies.oid, copies.reltoastrelid)))
+      WHERE copies.relname = 'outbox_copies' AND copies.relkind = 'r'
+      """,
+        row -> row.number("bytes"));
+  }
+
   static Checkpoint checkpoint(Session session) throws SQLException {
     return session.one(
         """

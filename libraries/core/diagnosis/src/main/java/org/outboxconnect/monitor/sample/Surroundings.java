@@ -15,6 +15,7 @@ import java.util.Map;
  * @param archiver what the archiver did
  * @param walDirectory size of its WAL
  * @param lacksStandbys whether commits wait, because too few synchronous standbys are streaming
+ * @param copiesBytes the size of the safety copies in the polled database
  */
 public record Surroundings(
     Reading<ServerIdentity> identity,
@@ -25,9 +26,10 @@ public record Surroundings(
     Reading<Map<String, SlotStatistics>> statistics,
     Reading<Archiver> archiver,
     Reading<WalDirectory> walDirectory,
-    Reading<Boolean> lacksStandbys) {
+    Reading<Boolean> lacksStandbys,
+    Reading<Long> copiesBytes) {
 
-  /** Creates the state of a server whose synchronous standbys were not read. */
+  /** Creates the state of a server whose synchronous standbys and safety copies were not read. */
   public Surroundings(
       Reading<ServerIdentity> identity,
       Reading<Settings> settings,
@@ -46,7 +48,8 @@ public record Surroundings(
         statistics,
         archiver,
         walDirectory,
-        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the standbys were not read"));
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the standbys were not read"),
+        Reading.unknown(Reading.Reason.NOT_APPLICABLE, "the safety copies were not measured"));
   }
 
   /** The server's settings; empty settings if they could not be read. */
