@@ -146,7 +146,7 @@ record MemoryCopies(MemoryServer server, Defect defect) {
   /** As {@code outbox_slot_made}. */
   void slotMade() {
     if (server.slot() != null) {
-      server.update(tables -> tables.isSlotKnown = true);
+      server.gaps.noteNewSlot();
       restoreRemaining();
     }
   }

@@ -56,9 +56,12 @@ final class MemoryGaps {
     }
   }
 
-  /** Forgets a missing slot, so that a repeated recovery records no second gap. */
+  /**
+   * Records the loss of a missing slot, and forgets the slot. While a connector is awaited, each
+   * further call records the loss again, because a new slot may have come and gone unnoticed.
+   */
   void noteMissingSlot() {
-    if (server.slot() == null && server.tables().isSlotKnown) {
+    if (server.slot() == null && (server.tables().isSlotKnown || awaitsConnector())) {
       server.update(
           tables -> {
             recordLoss(tables, "the slot does not exist");
@@ -66,6 +69,22 @@ final class MemoryGaps {
             tables.registeredTimeline = 0;
           });
     }
+  }
+
+  /** As {@code outbox_awaits_connector}. */
+  private boolean awaitsConnector() {
+    return server.tables().heartbeatTimeline != 0;
+  }
+
+  /** Remembers where a new slot begins, so that its connector notices a replacement. */
+  void noteNewSlot() {
+    server.update(
+        tables -> {
+          tables.isSlotKnown = true;
+          if (tables.announcedLsn == 0 && awaitsConnector()) {
+            tables.announcedLsn = server.slot().confirmedLsn();
+          }
+        });
   }
 
   /** As {@code outbox_clear_gap}. */

@@ -175,6 +175,7 @@ class ShutdownIT {
     scene.start(
         scene
             .builder()
+            .transactionPer(TransactionPer.BATCH)
             .listener(
                 new InboxListener() {
                   @Override

@@ -205,6 +205,7 @@ class HarmlessSpillIT {
               });
 
       assertThat(outcome(result)).startsWith("spilled");
+      connector.abort(Runnable::run); // the spill has ended its session, so closing it can fail
     }
   }
 

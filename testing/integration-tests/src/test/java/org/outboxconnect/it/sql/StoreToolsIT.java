@@ -87,7 +87,7 @@ class StoreToolsIT {
         .contains("no relay is polling the outbox");
 
     database.run("DROP INDEX outbox_unpublished");
-    assertThat(outboxctl(1, "doctor")).contains("tables-missing", "Not checked. The database");
+    assertThat(outboxctl(1, "doctor")).contains("statement-rejected", "Not checked. The database");
   }
 
   @Test
