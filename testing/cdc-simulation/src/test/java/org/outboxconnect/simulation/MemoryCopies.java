@@ -146,8 +146,8 @@ record MemoryCopies(MemoryServer server, Defect defect) {
   /** As {@code outbox_slot_made}. */
   void slotMade() {
     if (server.slot() != null) {
-      server.gaps.noteNewSlot();
       restoreRemaining();
+      server.gaps.noteNewSlot();
     }
   }
 
