@@ -2,12 +2,10 @@ package org.outboxconnect.connect.internal.cdc;
 
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetAddress;
 import java.net.Socket;
-import javax.net.SocketFactory;
 
 /** Refuses the first connection, then the second of the next attempt, then the third, and so on. */
-public final class FailingSockets extends SocketFactory {
+public final class FailingSockets extends DriverSocketFactory {
 
   private static int failures;
   private static int sinceFailure;
@@ -33,25 +31,5 @@ public final class FailingSockets extends SocketFactory {
   @Override
   public Socket createSocket() throws IOException {
     return next();
-  }
-
-  @Override
-  public Socket createSocket(String host, int port) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public Socket createSocket(String host, int port, InetAddress local, int localPort) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public Socket createSocket(InetAddress host, int port) {
-    throw new UnsupportedOperationException();
-  }
-
-  @Override
-  public Socket createSocket(InetAddress host, int port, InetAddress local, int localPort) {
-    throw new UnsupportedOperationException();
   }
 }

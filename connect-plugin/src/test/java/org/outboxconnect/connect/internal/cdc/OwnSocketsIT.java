@@ -2,10 +2,8 @@ package org.outboxconnect.connect.internal.cdc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
 import java.net.Socket;
 import java.util.Properties;
-import javax.net.SocketFactory;
 import org.junit.jupiter.api.DisplayNameGeneration;
 import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
@@ -49,7 +47,7 @@ class OwnSocketsIT {
   }
 
   /** Records the socket of the latest replication connection. */
-  public static final class Sockets extends SocketFactory {
+  public static final class Sockets extends DriverSocketFactory {
     private final boolean replicates;
 
     public Sockets(Properties properties) {
@@ -63,26 +61,6 @@ class OwnSocketsIT {
         replication = socket;
       }
       return socket;
-    }
-
-    @Override
-    public Socket createSocket(String host, int port) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Socket createSocket(String host, int port, InetAddress from, int fromPort) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port, InetAddress from, int fromPort) {
-      throw new UnsupportedOperationException();
     }
   }
 }

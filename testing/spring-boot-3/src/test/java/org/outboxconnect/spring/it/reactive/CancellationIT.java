@@ -55,7 +55,7 @@ class CancellationIT {
     }
   }
 
-  /** The driver still reports an open transaction while the ROLLBACK is on its way. */
+  /** The driver still reports an open transaction while the ROLLBACK is in flight. */
   @Test
   void should_refuse_an_event_that_would_follow_a_rollback() {
     try (ConfigurableApplicationContext app = start()) {
