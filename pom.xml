@@ -188,6 +188,8 @@
     <test.forks>2</test.forks>
     <!-- Tests that crash PostgreSQL turn it on for their server. -->
     <test.fsync>off</test.fsync>
+    <!-- Shows the underscores in the names of tests as spaces. -->
+    <test.displayNames>org.junit.jupiter.api.DisplayNameGenerator$ReplaceUnderscores</test.displayNames>
     <!-- What a test prints goes to target/*-reports/<class>-output.txt. Failures still reach the console. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Failsafe 3.6 no longer reads skipTests. -->
@@ -819,6 +821,7 @@
               <outbox.root>${outbox.root}</outbox.root>
               <outbox.build>${outbox.build}</outbox.build>
               <outbox.version>${project.version}</outbox.version>
+              <junit.jupiter.displayname.generator.default>${test.displayNames}</junit.jupiter.displayname.generator.default>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -839,6 +842,7 @@
               <outbox.root>${outbox.root}</outbox.root>
               <outbox.build>${outbox.build}</outbox.build>
               <outbox.version>${project.version}</outbox.version>
+              <junit.jupiter.displayname.generator.default>${test.displayNames}</junit.jupiter.displayname.generator.default>
             </systemPropertyVariables>
           </configuration>
           <executions>

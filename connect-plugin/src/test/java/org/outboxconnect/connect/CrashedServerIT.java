@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -18,7 +16,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * the server undoes it. Its events must not have been sent by then.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CrashedServerIT {
 
   private static final int CRASHES = 3;

@@ -9,8 +9,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** The primary dies with a commit that its standby has missed, and the standby is promoted. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class FailoverIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.process.ChildProcess;
@@ -25,7 +23,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** A task loses its locks when its process is frozen, but not when it is merely not polled. */
 @Tag("extended")
 @RequiredTool("kill")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class FrozenWorkerIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

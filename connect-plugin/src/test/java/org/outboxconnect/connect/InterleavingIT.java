@@ -8,13 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever order transactions commit in: nothing is skipped, and aggregates keep their order. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class InterleavingIT {
 

@@ -6,13 +6,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceConnector;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The slim archive in a plugin folder that lacks a library. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MissingLibrariesTest {
 
   @ParameterizedTest

@@ -13,8 +13,6 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.ExactlyOnceSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +24,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** What the connector says of its configuration before it runs, and on which key. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOutboxSourceIT {
 
   private static final PollingOutboxSource CONNECTOR = new PollingOutboxSource();

@@ -11,8 +11,6 @@ import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.relay.internal.engine.HeldEvents;
@@ -20,7 +18,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** What the task reads and marks, and when. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingOutboxTaskIT {
 
   private static final int QUIET = 5;

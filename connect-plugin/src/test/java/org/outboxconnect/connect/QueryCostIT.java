@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +16,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** How many rows and entries of indexes the server looks at for the relay. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class QueryCostIT {
 
   private static final int BACKLOG = 20_000;

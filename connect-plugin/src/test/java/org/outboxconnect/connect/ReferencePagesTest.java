@@ -9,15 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.ReferencePage;
 
 /** Compares the committed reference page with the code, or writes it when asked to. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReferencePagesTest {
 
   private static final String COMMAND =

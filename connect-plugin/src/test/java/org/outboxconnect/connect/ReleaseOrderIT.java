@@ -7,14 +7,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Parked events and those that wait between them, in every arrangement. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReleaseOrderIT {
 
   private static final int QUIET = 5;

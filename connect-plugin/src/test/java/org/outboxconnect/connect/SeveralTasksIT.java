@@ -8,14 +8,11 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tasks beside each other, and one after the other. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SeveralTasksIT {
 
   private static final int QUIET = 5;

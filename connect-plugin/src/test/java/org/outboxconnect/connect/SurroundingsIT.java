@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.TimeZone;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts;
 
 /** Names, time zones and defaults that others have chosen. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class SurroundingsIT {
 

@@ -7,15 +7,12 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 /** A relay that commits wake. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class WakeUpIT {
 
   private static final int QUIET = 5;

@@ -15,8 +15,6 @@ import java.util.Map;
 import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +24,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Looks into the archives that the build has just made. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ArchiveContentIT {
 
   private static final String FULL = "outbox-connect";

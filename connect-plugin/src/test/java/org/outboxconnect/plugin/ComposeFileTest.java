@@ -6,12 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** Static checks of compose.yaml. testing/verify-compose.sh runs it. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ComposeFileTest {
 
   private static final String COMPOSE = "deploy/compose.yaml";

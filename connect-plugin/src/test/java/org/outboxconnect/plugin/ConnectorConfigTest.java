@@ -11,14 +11,11 @@ import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigTransformer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The packaged connector JSON and the worker lines that it relies on. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ConnectorConfigTest {
 
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{([^}:]+):([^}]+)}");

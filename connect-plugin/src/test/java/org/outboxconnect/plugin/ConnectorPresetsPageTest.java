@@ -12,12 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** Compares the committed reference page with the connector files, or writes it when asked to. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ConnectorPresetsPageTest {
 
   private static final Path PAGE = ShippedFiles.path("docs/reference/connector-presets.md");

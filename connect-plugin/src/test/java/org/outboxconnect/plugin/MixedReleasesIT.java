@@ -19,8 +19,6 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceConnector;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The slim archive, unpacked into a folder that still has the folder of 0.4.0 or earlier. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MixedReleasesIT {
 
   private static final String OLD = "0.1.0-SNAPSHOT";

@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * the jars. The first build must be clean, because a jar that Maven kept names an earlier commit.
  */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReproducibleArchivesIT {
 
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git");

@@ -13,12 +13,9 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** The Strimzi resources say the same as the packaged JSON and worker lines, in Strimzi's words. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StrimziResourcesTest {
 
   private static final String CONNECT = "deploy/strimzi/kafka-connect.yaml";

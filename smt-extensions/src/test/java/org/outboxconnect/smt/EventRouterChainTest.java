@@ -21,8 +21,6 @@ import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.StringConverter;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -31,7 +29,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * The record of the contract, byte by byte: our part and EventRouter with the packaged settings.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class EventRouterChainTest {
 
   private static final Path CONNECTOR =

@@ -16,8 +16,6 @@ import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.StringConverter;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,7 +25,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What EventRouter makes of a row: with the packaged settings the text of the row, and with the
  * settings that people try instead something else. Real EventRouter, real converters.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class EventRouterTrapsTest {
 
   private static final Path CONNECTOR =

@@ -13,14 +13,11 @@ import org.apache.kafka.common.record.MemoryRecords;
 import org.apache.kafka.common.record.SimpleRecord;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Halves of surrogate pairs, which a headers column of type json can hold as escapes. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HalvedNamesTest {
 
   /** The trap: counted with more bytes than are written, so that the batch can't be read. */

@@ -7,12 +7,9 @@ import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** What {@link OutboxGuard} counts, in Kafka's own metrics as a worker hands them out. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardMetricsTest {
 
   private final ShownMetrics metrics = new ShownMetrics();

@@ -13,14 +13,11 @@ import java.util.Map;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.header.ConnectHeaders;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What stands on the quarantine topic. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardQuarantineTest {
 
   private static final Map<String, String> QUARANTINE = Map.of("on.violation", "quarantine");

@@ -11,8 +11,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -20,7 +18,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@link OutboxGuard} does with records that are no good row, and what it says of them. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardRecordsTest {
 
   private static final List<Map<String, String>> POLICIES =

@@ -11,8 +11,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -24,7 +22,6 @@ import org.outboxconnect.testing.JsonTexts;
  * What {@link OutboxGuard} lets pass, and by which rule it doesn't; {@link OutboxGuardTopicTest} is
  * about topics.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardTest {
 
   private static final String EVENT =

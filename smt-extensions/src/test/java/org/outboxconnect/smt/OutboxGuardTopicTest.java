@@ -8,14 +8,11 @@ import static org.outboxconnect.smt.OutboxRecordBuilder.anOutboxInsert;
 
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which topics {@link OutboxGuard} lets a row name. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardTopicTest {
 
   @ParameterizedTest

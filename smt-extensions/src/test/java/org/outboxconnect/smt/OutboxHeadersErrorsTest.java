@@ -16,15 +16,12 @@ import java.util.Map;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.JsonTexts;
 
 /** What {@link OutboxHeaders} refuses, and that its words give nothing away. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxHeadersErrorsTest {
 
   private static final String EVENT =

@@ -9,13 +9,10 @@ import org.apache.kafka.common.metrics.internals.PluginMetricsImpl;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.testing.JsonTexts;
 
 /** What {@link OutboxHeaders} counts, in Kafka's own metrics as a worker hands them out. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxHeadersMetricsTest {
 
   private final ShownMetrics metrics = new ShownMetrics();

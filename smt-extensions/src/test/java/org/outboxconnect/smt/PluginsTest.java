@@ -12,8 +12,6 @@ import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.connect.components.Versioned;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -23,7 +21,6 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 /**
  * What a worker needs of our plugins: manifests, versions, self-description, no foreign classes.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PluginsTest {
 
   @Test

@@ -11,15 +11,12 @@ import org.apache.kafka.common.Configurable;
 import org.apache.kafka.common.metrics.Monitorable;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.testing.ReferencePage;
 
 /** Compares the committed reference pages with the code, or writes them when asked to. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReferencePagesTest {
 
   private static final String COMMAND =

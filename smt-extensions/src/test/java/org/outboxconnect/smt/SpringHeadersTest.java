@@ -11,8 +11,6 @@ import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.springframework.kafka.support.DefaultKafkaHeaderMapper;
 import org.springframework.kafka.support.converter.MessagingMessageConverter;
@@ -20,7 +18,6 @@ import org.springframework.messaging.Message;
 import org.springframework.messaging.support.MessageBuilder;
 
 /** What a Spring listener sees of the headers that the packaged SMT chain writes. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SpringHeadersTest {
 
   private final ConsumerRecord<Object, Object> record =

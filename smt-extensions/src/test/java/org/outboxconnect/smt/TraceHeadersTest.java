@@ -8,15 +8,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.JsonTexts;
 
 /** What {@link OutboxHeaders} does with W3C Trace Context and Baggage. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TraceHeadersTest {
 
   private static final String IDS = "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-";

@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowingConsumer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +22,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Every run starts a whole stack, so each test covers as many options as it can. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("bash")
 class DemoIT {
 

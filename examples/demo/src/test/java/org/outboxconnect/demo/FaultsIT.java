@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.InboxOutcome;
@@ -15,7 +13,6 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxWriter;
 
 /** A demo that can't fail shows nothing: services with a fault must be found out. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("soak")
 class FaultsIT {
 

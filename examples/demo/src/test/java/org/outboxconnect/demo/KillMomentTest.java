@@ -2,13 +2,10 @@ package org.outboxconnect.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.demo.KillMoment.Decision;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class KillMomentTest {
 
   private final KillMoment moment = new KillMoment(1000);

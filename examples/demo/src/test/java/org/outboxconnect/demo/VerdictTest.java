@@ -2,12 +2,9 @@ package org.outboxconnect.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.OutboxMode;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class VerdictTest {
 
   @Test

@@ -17,8 +17,6 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Savepoint;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +26,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** An error that the application swallowed must not end in a commit that stores nothing. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AbortedTransactionIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("aborted");

@@ -7,14 +7,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AggregateLockIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("aggregate_lock");

@@ -10,8 +10,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +25,6 @@ import org.postgresql.ds.PGSimpleDataSource;
  */
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class AutosaveIT {
 

@@ -8,8 +8,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +20,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Bytes and tombstones on their way into PostgreSQL. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BinaryPayloadIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("binary");

@@ -11,12 +11,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.Serializer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** What the writer does with bytes, serializers and a store before it sends anything. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BinaryPayloadTest {
 
   private static final OutboxWriter WRITER = OutboxWriter.builder().build();

@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +25,6 @@ import org.outboxconnect.client.DecodedChange.Kind;
 @Tag("ci")
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CallsIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("calls");

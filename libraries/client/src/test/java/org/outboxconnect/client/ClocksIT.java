@@ -20,8 +20,6 @@ import java.util.Locale;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,7 +30,6 @@ import org.outboxconnect.client.internal.event.Uuid7;
 
 /** Times and order are the database's, whatever clock the application has. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ClocksIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("clocks");

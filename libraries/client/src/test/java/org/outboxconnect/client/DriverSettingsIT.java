@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,7 +28,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DriverSettingsIT {
 
   @RegisterExtension

@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,7 +27,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** A transaction is written as a whole or not at all, whatever ends a call in its middle. */
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class HostileConditionsIT {
 

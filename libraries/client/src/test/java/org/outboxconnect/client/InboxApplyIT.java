@@ -22,8 +22,6 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,7 +32,6 @@ import org.postgresql.PGConnection;
 
 /** Recording and applying in one call. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxApplyIT {
 
   @RegisterExtension

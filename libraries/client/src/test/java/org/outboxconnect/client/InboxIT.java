@@ -8,15 +8,12 @@ import static org.outboxconnect.client.InboxOutcome.FIRST_TIME;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxIT {
 
   @RegisterExtension

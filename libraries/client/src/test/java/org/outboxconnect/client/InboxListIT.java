@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +23,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Many messages in one statement. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxListIT {
 
   @RegisterExtension

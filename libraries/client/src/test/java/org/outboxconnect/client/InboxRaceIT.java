@@ -17,8 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +28,6 @@ import org.outboxconnect.stack.process.Wait;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Two copies of a message at the same time, at every isolation level. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class InboxRaceIT {
 

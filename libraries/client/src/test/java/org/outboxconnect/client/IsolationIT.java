@@ -9,8 +9,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * runs in steps on one thread: both take their snapshot before either writes, and their writes
  * alternate.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class IsolationIT {
 

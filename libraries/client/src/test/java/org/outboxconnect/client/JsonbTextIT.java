@@ -10,8 +10,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +20,6 @@ import org.outboxconnect.client.internal.jsonb.JsonbText;
 
 /** Our reading of a payload against PostgreSQL's. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class JsonbTextIT {
 
   @RegisterExtension static final TestDatabase database = TestDatabase.named("jsonb_text");

@@ -6,14 +6,11 @@ import static org.outboxconnect.client.TestEvents.anEvent;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class OddNamesIT {
 

@@ -10,15 +10,12 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@link Inbox} on the single table of docs/guides/one-table.md. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OneTableInboxIT {
 
   @RegisterExtension static final OneTableDatabase database = new OneTableDatabase("one_inbox");

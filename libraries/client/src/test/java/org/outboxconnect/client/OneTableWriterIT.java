@@ -11,8 +11,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -35,7 +33,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** The writer's option {@code oneTable()}, with only the privileges of the packaged SQL file. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OneTableWriterIT {
 
   @RegisterExtension static final OneTableDatabase database = new OneTableDatabase("one_table");

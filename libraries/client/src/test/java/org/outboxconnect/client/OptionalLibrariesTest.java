@@ -9,12 +9,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** Nothing but jackson-core is needed; what is missing is missed only by who uses it. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OptionalLibrariesTest {
 
   private static final String[] OPEN_TELEMETRY = {"opentelemetry-api-", "opentelemetry-co"};

@@ -3,14 +3,11 @@ package org.outboxconnect.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxHousekeepingIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("housekeeping");

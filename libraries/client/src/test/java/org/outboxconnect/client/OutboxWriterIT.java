@@ -16,8 +16,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +24,6 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.schema.SchemaScripts;
 import org.postgresql.PGConnection;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxWriterIT {
 
   @RegisterExtension

@@ -15,8 +15,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,7 +32,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
 @RequiredTool("pgbouncer")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class PgBouncerIT {
 

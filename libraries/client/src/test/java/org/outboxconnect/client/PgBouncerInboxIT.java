@@ -17,8 +17,6 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -35,7 +33,6 @@ import org.postgresql.jdbc.PreferQueryMode;
  */
 @Tag("ci")
 @RequiredTool("pgbouncer")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PgBouncerInboxIT {
 
   @RegisterExtension

@@ -22,8 +22,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +33,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Connections that break at any moment: business row and all its events, or nothing. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RandomCutsIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("random_cuts");

@@ -10,15 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.schema.SchemaScripts;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadmeExamplesIT {
 
   @RegisterExtension

@@ -22,8 +22,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -36,7 +34,6 @@ import org.outboxconnect.client.DecodedChange.DecodedEvent;
 @Tag("ci")
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TraceContextIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("trace_context");

@@ -6,8 +6,6 @@ import static org.outboxconnect.client.TestEvents.anEvent;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +16,6 @@ import org.outboxconnect.client.internal.event.TopicPattern;
 import org.outboxconnect.client.internal.tracing.TraceSource;
 
 /** What of a supplier's trace context gets into the headers. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TraceContextTest {
 
   private static final String TRACEPARENT =

@@ -15,14 +15,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.internal.tracing.TraceContext;
 import org.outboxconnect.client.internal.tracing.TraceSource;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TraceSourceTest {
 
   @RegisterExtension final CapturedLog log = new CapturedLog();

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
 import java.time.Instant;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.alert.AlertMessage.Reason;
 import org.outboxconnect.monitor.config.WebhookConfig.Format;
@@ -14,7 +12,6 @@ import org.outboxconnect.monitor.status.Subject;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AlertBodyTest {
 
   private static final Instant SINCE = Instant.parse("2026-11-30T00:00:00.123Z");

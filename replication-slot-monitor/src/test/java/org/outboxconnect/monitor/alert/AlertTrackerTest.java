@@ -7,14 +7,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.status.Subject;
 import org.outboxconnect.monitor.verdict.Severity;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AlertTrackerTest {
 
   private static final Duration REPEAT = Duration.ofHours(4);

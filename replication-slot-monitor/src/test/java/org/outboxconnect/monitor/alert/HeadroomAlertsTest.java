@@ -7,8 +7,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,7 +19,6 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.status.SlotBuilder;
 import org.outboxconnect.monitor.verdict.Severity;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HeadroomAlertsTest {
 
   private final PrometheusRegistry registry = new PrometheusRegistry();

@@ -3,14 +3,11 @@ package org.outboxconnect.monitor.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.alert.AlertMessage.Reason;
 import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.Severity;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class UndeliveredTest {
 
   private final Undelivered undelivered = new Undelivered(2);

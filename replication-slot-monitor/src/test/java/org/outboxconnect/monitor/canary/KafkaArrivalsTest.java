@@ -12,15 +12,12 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.monitor.config.CanaryConfig;
 import org.outboxconnect.monitor.thread.SmallThreads;
 import org.outboxconnect.stack.process.Wait;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class KafkaArrivalsTest {
 
   @TempDir Path folder;

@@ -8,8 +8,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Consumer;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** A relay that confirms what it never sends: to the slot nothing waits, in Kafka nothing comes. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SkippingConsumerIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(60);

@@ -7,8 +7,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +23,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A real server, the rights of a role that has none, and the poller's read-only session. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SlotCanaryIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(60);

@@ -7,8 +7,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.config.CanaryConfig;
@@ -17,7 +15,6 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SlotCanaryTest {
 
   private static final CanaryConfig CONFIG =

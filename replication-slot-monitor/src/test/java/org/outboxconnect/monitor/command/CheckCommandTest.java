@@ -3,8 +3,6 @@ package org.outboxconnect.monitor.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,7 +10,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.monitor.config.MonitorConfig;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CheckCommandTest {
 
   @Test

@@ -12,8 +12,6 @@ import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,7 +37,6 @@ import org.postgresql.replication.PGReplicationStream;
 
 /** A monitor that is given only a database. Heartbeats are written and confirmed in SQL. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DiscoveryIT {
 
   @RegisterExtension static final WatchedServer DATABASE = WatchedServer.after(Sql.MONITOR);

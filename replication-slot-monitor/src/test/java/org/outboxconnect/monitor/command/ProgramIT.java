@@ -15,8 +15,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,7 +24,6 @@ import org.outboxconnect.stack.process.ChildProcess;
 import org.outboxconnect.stack.process.Wait;
 
 /** The runnable jar as a user starts it, with a real server. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class ProgramIT {
 

@@ -14,8 +14,6 @@ import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.process.ChildProcess;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** The one jar that is handed out, as it is after the build. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RunnableJarIT {
 
   private static final Path MODULE =

@@ -5,8 +5,6 @@ import static org.outboxconnect.monitor.status.ServerBuilder.aServer;
 import static org.outboxconnect.monitor.status.SlotBuilder.aSlot;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,7 +14,6 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.stack.process.Wait;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class WatchCommandTest {
 
   private static final String ESCAPE = "\u001b[";

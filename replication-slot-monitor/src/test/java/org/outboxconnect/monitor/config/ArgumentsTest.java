@@ -6,15 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /** Configuration from options and {@code PG*} variables, and what a file may omit. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ArgumentsTest {
 
   private static final String URL = "postgres://me:hunter2@db/orders";

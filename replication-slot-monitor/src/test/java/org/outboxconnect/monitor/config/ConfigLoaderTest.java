@@ -8,8 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.monitor.forecast.Limits;
@@ -18,7 +16,6 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ConfigLoaderTest {
 
   private static final Map<String, String> VARIABLES =

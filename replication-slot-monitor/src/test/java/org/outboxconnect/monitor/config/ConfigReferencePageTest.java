@@ -6,12 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /** Compares the committed configuration reference with the code, or regenerates it. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ConfigReferencePageTest {
 
   private static final Path PAGE =

@@ -9,8 +9,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +20,6 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /** Whatever a file holds, it is refused in words, soon, and without quoting it. */
 @Timeout(20)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HostileYamlTest {
 
   @TempDir private Path folder;

@@ -8,8 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
@@ -17,7 +15,6 @@ import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 
 /** Answers as a worker of Connect 4.4 gives them. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AnswersTest {
 
   @Test

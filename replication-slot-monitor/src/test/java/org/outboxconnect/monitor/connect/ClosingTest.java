@@ -14,8 +14,6 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.config.ConnectClusterConfig;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
@@ -26,7 +24,6 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.stack.process.Wait;
 
 /** The end of the program is quiet, whatever Kafka Connect does at that moment. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ClosingTest {
 
   private static final Duration GENEROUS = Duration.ofSeconds(20);

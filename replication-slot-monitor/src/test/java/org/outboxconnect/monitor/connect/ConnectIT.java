@@ -18,8 +18,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -63,7 +61,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 @Tag("extended")
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ConnectIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(90);

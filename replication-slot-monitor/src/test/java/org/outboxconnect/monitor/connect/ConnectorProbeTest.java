@@ -11,8 +11,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,7 +24,6 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /** What a real worker can't be made to say; the rest is in {@link ConnectIT}. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ConnectorProbeTest {
 
   private static final String STATUS =

@@ -12,8 +12,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +28,6 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
 import org.outboxconnect.stack.process.Wait;
 
 /** Connectors that the configuration does not list, or lists without a slot. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DiscoveryTest {
 
   private static final Duration GENEROUS = Duration.ofSeconds(20);

@@ -14,8 +14,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Login;
 import org.outboxconnect.monitor.sample.Reading;
@@ -23,7 +21,6 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.thread.SmallThreads;
 import org.outboxconnect.stack.process.Wait;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RestClientTest {
 
   private final ExecutorService threads =

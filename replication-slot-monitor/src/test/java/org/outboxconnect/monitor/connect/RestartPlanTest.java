@@ -6,13 +6,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 import org.outboxconnect.monitor.connect.RestartPlan.Step;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RestartPlanTest {
 
   private static final Duration LOOK = Duration.ofSeconds(15);

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,7 +14,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** What Prometheus itself says about the rules. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("promtool")
 @Tag("extended")
 class RuleFilesIT {

@@ -13,8 +13,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** Runs every statement of every runbook, on a server as the schema leaves it. */
 @TestInstance(Lifecycle.PER_CLASS)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 abstract class RunbooksIT {
 
   private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```sql\n(.*?)^ *```$");

@@ -5,13 +5,10 @@ import static org.outboxconnect.monitor.Look.MB;
 
 import java.time.Duration;
 import java.util.Arrays;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.sample.Settings;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ForecastTest {
 
   private final Look look = new Look();

@@ -7,8 +7,6 @@ import static org.outboxconnect.monitor.Look.SLOT;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -17,7 +15,6 @@ import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.history.ServerHistory.Event;
 import org.outboxconnect.monitor.sample.Lsn;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ServerHistoryTest {
 
   private final Scene scene = Scene.healthy();

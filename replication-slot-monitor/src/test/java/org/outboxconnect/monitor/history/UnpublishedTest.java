@@ -5,8 +5,6 @@ import static org.outboxconnect.monitor.Look.MB;
 
 import java.time.Duration;
 import java.util.Optional;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -15,7 +13,6 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.monitor.watch.OutboxMode;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class UnpublishedTest {
 
   private static final Duration KEPT_FOR = Duration.ofHours(2);

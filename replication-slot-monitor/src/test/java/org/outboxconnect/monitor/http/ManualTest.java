@@ -16,8 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -27,7 +25,6 @@ import org.outboxconnect.monitor.status.Statuses;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /** The runbooks and other documentation under {@code /docs/}. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ManualTest {
 
   private static final Pattern LOCAL_LINK = Pattern.compile("<a [^>]*href=\"([^\":]+)\"");

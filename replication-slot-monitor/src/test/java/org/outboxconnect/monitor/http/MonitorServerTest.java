@@ -19,8 +19,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,7 +27,6 @@ import org.outboxconnect.monitor.config.MonitorConfig;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.Statuses;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MonitorServerTest {
 
   private static final MonitorConfig.Listen ANY_PORT = new MonitorConfig.Listen("127.0.0.1", 0);

@@ -16,8 +16,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.config.MonitorConfig;
@@ -29,7 +27,6 @@ import org.outboxconnect.stack.process.Wait;
  * because the JDK's server reads its limits once.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SlowClientIT {
 
   private static final int MORE_THAN_THREADS = 20;

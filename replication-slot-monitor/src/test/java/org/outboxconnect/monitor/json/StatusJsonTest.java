@@ -19,8 +19,6 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.SlotBuilder;
@@ -28,7 +26,6 @@ import org.outboxconnect.monitor.status.Statuses;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StatusJsonTest {
 
   private static final Path SCHEMA =

@@ -8,15 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 
 /**
  * Holds the promised metrics to two committed files, the list and the reference page, or writes
  * both when asked to. A change of the list is a change for everyone who has rules or dashboards.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MetricsReferenceTest {
 
   private static final Path ROOT = Path.of(System.getProperty("outbox.root"));

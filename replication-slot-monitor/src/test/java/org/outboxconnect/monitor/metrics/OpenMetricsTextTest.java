@@ -3,14 +3,11 @@ package org.outboxconnect.monitor.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The reader of the other tests notices what OpenMetrics forbids. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OpenMetricsTextTest {
 
   @Test

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import java.io.OutputStream;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.status.MonitorStatus;
@@ -17,7 +15,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** Prometheus' own tool has nothing against our metrics. */
 @Tag("ci")
 @RequiredTool("promtool")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PromtoolIT {
 
   private static final long GENEROUS_SECONDS = 60;

@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.sample.WalStatus;
 import org.outboxconnect.monitor.status.MonitorStatus;
@@ -22,7 +20,6 @@ import org.outboxconnect.monitor.status.Statuses;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StatusMetricsTest {
 
   @Test

@@ -11,8 +11,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +25,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** The status page in a real browser that runs no script; pictures lie in target/screenshots. */
 @Tag("extended")
 @RequiredTool("chromium")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StatusPageIT {
 
   private static final int DESKTOP = 1280;

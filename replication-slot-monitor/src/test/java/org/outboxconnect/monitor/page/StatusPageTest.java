@@ -9,8 +9,6 @@ import static org.outboxconnect.monitor.status.SlotBuilder.aSlot;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -24,7 +22,6 @@ import org.outboxconnect.monitor.status.Statuses;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StatusPageTest {
 
   private static final String GREEN_TAB_ICON = "%231f7a43";

@@ -9,8 +9,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +20,6 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.stack.process.Wait;
 
 /** One connection per server holds as well when the server's end of it hangs. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class HangingBackendIT {
 

@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,7 +28,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The monitor is never the outage, and gets over that of its server. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HarmlessIT {
 
   private static final LagSource NO_LAG = (confirmed, head, now) -> Optional.empty();

@@ -7,8 +7,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +27,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 /**
  * Rows that stay in an outbox because its slot isn't there, as {@code outbox_write} leaves them.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class KeptRowsIT {
 

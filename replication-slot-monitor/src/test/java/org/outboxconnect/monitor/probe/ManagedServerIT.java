@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** Imitates the restrictions and the generated credentials of managed services. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ManagedServerIT {
 
   private static final LagSource NO_LAG = (confirmed, head, now) -> Optional.empty();

@@ -2,14 +2,11 @@ package org.outboxconnect.monitor.probe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.OtherDigits;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxTableTest {
 
   @Test

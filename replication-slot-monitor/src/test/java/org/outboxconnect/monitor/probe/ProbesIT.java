@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +41,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** What each role sees on the oldest and the newest server; what is hidden is said to be so. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ProbesIT {
 
   private static final LagSource NO_LAG =

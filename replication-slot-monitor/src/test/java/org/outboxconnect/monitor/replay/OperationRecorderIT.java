@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -16,7 +14,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 /** Writes the recording that {@link OperationReplayTest} plays; by hand, when a script changes. */
 @Tag("soak")
 @EnabledIfSystemProperty(named = "outbox.record", matches = "true")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OperationRecorderIT {
 
   private static final Path FILE =

@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +21,6 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  * recorded from real servers, a look every 15 seconds. Each threshold has a scene that comes to
  * more than half of it, so that half of it would say something wrong there.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OperationReplayTest {
 
   private static final Set<String> CALLS = Set.of(" warning:", " critical:");

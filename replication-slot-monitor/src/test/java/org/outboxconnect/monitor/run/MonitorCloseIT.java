@@ -17,8 +17,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +31,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A poll that outlives the patience of the monitor that is being closed. */
 @Tag("extended") // a connection attempt takes five seconds
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MonitorCloseIT {
 
   private static final Duration GENEROUS = Duration.ofSeconds(60);

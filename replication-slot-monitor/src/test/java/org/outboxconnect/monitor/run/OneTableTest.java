@@ -11,8 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -42,7 +40,6 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /** The findings of a one-table setup, from samples that are 15 seconds apart. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OneTableTest {
 
   private static final String HEARTBEAT =

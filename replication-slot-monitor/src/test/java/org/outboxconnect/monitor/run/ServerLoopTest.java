@@ -6,13 +6,10 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.probe.ServerPoller;
 import org.outboxconnect.stack.process.Wait;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ServerLoopTest {
 
   private static final Duration GENEROUS = Duration.ofSeconds(30);

@@ -7,8 +7,6 @@ import static org.outboxconnect.monitor.Look.MB;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -29,7 +27,6 @@ import org.outboxconnect.monitor.verdict.Verdict;
 import org.outboxconnect.monitor.watch.Expectations;
 import org.outboxconnect.monitor.watch.OutboxMode;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ServerWatchTest {
 
   private static final Set<String> EXPECTED = Set.of(Look.SLOT);

@@ -7,8 +7,6 @@ import static org.outboxconnect.monitor.verdict.Severity.CRITICAL;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,7 +23,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** A slot that was dropped and made anew between two looks looks like the old one, only further. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RecreatedSlotIT {
 
   private static final String SLOT = "outbox";

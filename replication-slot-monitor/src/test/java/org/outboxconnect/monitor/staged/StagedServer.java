@@ -5,8 +5,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** A server on which faults are made, and the core looking at it with the rights of pg_monitor. */
 @TestInstance(Lifecycle.PER_CLASS)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 abstract class StagedServer {
 
   static final String SLOT = "outbox";

@@ -4,8 +4,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.TestInfo;
 import org.outboxconnect.monitor.Sql;
 import org.outboxconnect.monitor.Stage;
@@ -15,7 +13,6 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** A primary and its standby, both new for each test. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 abstract class StandbyServers {
 
   static final String SLOT = "outbox";

@@ -3,14 +3,11 @@ package org.outboxconnect.monitor.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.monitor.OtherDigits;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HumanTest {
 
   @ParameterizedTest

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.monitor.Look.MB;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Scene;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AbsenceTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

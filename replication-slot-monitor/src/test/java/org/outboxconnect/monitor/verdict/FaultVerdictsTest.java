@@ -11,8 +11,6 @@ import static org.outboxconnect.monitor.verdict.Severity.WARNING;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -30,7 +28,6 @@ import org.outboxconnect.monitor.watch.OutboxMode;
  * before: {@link Scene#until} gives the first. Times count from the last healthy look; what the
  * monitor times itself begins with the first look that shows it, one step later.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class FaultVerdictsTest {
 
   private final Scene scene = Scene.healthy();

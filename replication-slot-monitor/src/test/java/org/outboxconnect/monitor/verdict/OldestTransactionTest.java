@@ -3,12 +3,9 @@ package org.outboxconnect.monitor.verdict;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OldestTransactionTest {
 
   private static final Duration HOUR = Duration.ofHours(1);

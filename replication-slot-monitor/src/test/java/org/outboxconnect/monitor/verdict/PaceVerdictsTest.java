@@ -13,8 +13,6 @@ import static org.outboxconnect.monitor.verdict.Severity.WARNING;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -25,7 +23,6 @@ import org.outboxconnect.monitor.sample.WalStatus;
  * before: {@link Scene#until} gives the first. Times count from the last healthy look; what the
  * monitor times itself begins with the first look that shows it, one step later.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PaceVerdictsTest {
 
   private final Scene scene = Scene.healthy();

@@ -6,8 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -16,7 +14,6 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /** Failures during which the slot or the connector looks healthy. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SilentFailuresTest {
 
   private final Scene scene = Scene.healthy();

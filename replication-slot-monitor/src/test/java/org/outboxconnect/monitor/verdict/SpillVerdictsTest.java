@@ -6,8 +6,6 @@ import static org.outboxconnect.monitor.Scene.says;
 
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Scene;
 import org.outboxconnect.monitor.sample.ConnectSample;
@@ -16,7 +14,6 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.WaitingRows;
 
 /** A slot that needs a spill, and one that spills keep moving while nothing is delivered. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillVerdictsTest {
 
   private static final Duration LONG = Duration.ofMinutes(20);

@@ -14,8 +14,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
@@ -24,7 +22,6 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Settings;
 
 /** What is wrong around a slot, and what contradicts what others say about it. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SurroundingsVerdictsTest {
 
   private static final Consumer<Look> WELL = look -> look.write(MB).consume();

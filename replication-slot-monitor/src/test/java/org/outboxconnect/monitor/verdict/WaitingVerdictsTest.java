@@ -9,14 +9,11 @@ import static org.outboxconnect.monitor.verdict.Severity.WARNING;
 
 import java.time.Duration;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.Look;
 import org.outboxconnect.monitor.Scene;
 
 /** A slot that waits for somebody else: a standby, or a transaction. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class WaitingVerdictsTest {
 
   private final Scene scene = Scene.healthy();

@@ -6,14 +6,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 
 /** What the command says before it starts anything. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BenchCommandTest {
 
   private final StringWriter err = new StringWriter();

@@ -6,8 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.outboxconnect.bench.pairing.Figure;
@@ -16,7 +14,6 @@ import org.outboxconnect.bench.pairing.Report;
 import org.outboxconnect.bench.pairing.ResultsFile;
 import org.outboxconnect.bench.pairing.Side;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CommittedFiguresTest {
 
   @TempDir private Path folder;

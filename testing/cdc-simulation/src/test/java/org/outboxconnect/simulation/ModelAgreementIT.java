@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -18,7 +16,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** Shows that the simulation's model of copies, gaps and recovery behaves as the SQL does. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ModelAgreementIT {
 
   private static final int DEFAULT_SEEDS = 10;

@@ -3,15 +3,12 @@ package org.outboxconnect.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Shows that the simulation would notice a mistake. It needs no server, but many seeds. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PlantedDefectsIT {
 
   /** Each defect is caught long before. */

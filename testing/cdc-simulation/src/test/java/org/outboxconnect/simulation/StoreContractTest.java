@@ -15,8 +15,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.change.ChangeInspector;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
@@ -34,7 +32,6 @@ import org.outboxconnect.simulation.Event.Mode;
 import org.outboxconnect.stack.process.Wait;
 
 /** What the simulation assumes about PostgreSQL and outboxctl. Both implementations must pass. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 abstract class StoreContractTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,7 +24,6 @@ import org.outboxconnect.stack.process.StackException;
 import org.outboxconnect.stack.process.Wait;
 
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(600)
 class EmbeddedStackIT {
 

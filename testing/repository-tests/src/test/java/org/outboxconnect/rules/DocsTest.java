@@ -9,8 +9,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -22,7 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code .ci/run}): these tests see to it that every script, module, profile, test and file that a
  * command names exists.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DocsTest {
 
   private static final Pattern RATIONALE = Pattern.compile("rationale\\.md#([\\w-]+)");

@@ -8,8 +8,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -22,7 +20,6 @@ import org.outboxconnect.rules.planted.unmarked.Unmarked;
 import org.outboxconnect.smt.internal.guard.Quarantine;
 
 /** A rule that cannot fail guards nothing: each is shown a planted violation. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RulesFireTest {
 
   static final List<ArchRule> CODE_RULES =

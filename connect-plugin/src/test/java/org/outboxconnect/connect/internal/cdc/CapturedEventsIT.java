@@ -9,15 +9,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.smt.internal.message.ConvertedMessage;
 
 /** Which changes become events. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class CapturedEventsIT {
 

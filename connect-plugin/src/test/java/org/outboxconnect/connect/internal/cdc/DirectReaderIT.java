@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +20,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Repeats the tests of the task with the direct reader, and adds what only that can get wrong. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DirectReaderIT {
 
   @BeforeAll

@@ -12,8 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
@@ -26,7 +24,6 @@ import org.outboxconnect.stack.process.Wait;
 import org.postgresql.PGConnection;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class FallbackRowsIT {
 
   private static final String ROWS = "SELECT payload FROM outbox ORDER BY position";

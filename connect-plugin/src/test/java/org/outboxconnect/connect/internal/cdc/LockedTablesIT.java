@@ -7,8 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +20,6 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /** A lock that only periodic work needs delays no event, and ends no session. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings("try") // some locks are only held
 class LockedTablesIT {
 

@@ -10,8 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,7 +19,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** A slot that skips the rows of one outbox while its heartbeats arrive. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ProbesIT {
 
   private static final String ADD_SECOND = "SET outbox.table_name = second";

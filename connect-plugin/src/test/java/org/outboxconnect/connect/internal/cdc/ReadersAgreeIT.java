@@ -22,8 +22,6 @@ import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.transforms.Transformation;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.CheckedStruct;
@@ -39,7 +37,6 @@ import org.postgresql.PGConnection;
 
 /** Both readers read the same generated slot, and the SMT chain has to give the same records. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadersAgreeIT {
 
   private static final int LAST = 424_242;

@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +15,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A converter that writes schemas must not see which route an event took. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RecordBytesIT {
 
   private static final String EVENT = "SELECT %s('order', 'o-1', 'Placed', '1')";

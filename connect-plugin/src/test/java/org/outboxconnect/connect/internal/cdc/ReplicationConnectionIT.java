@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,7 +14,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The replication connection neither harms its server nor depends on the server's defaults. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReplicationConnectionIT {
 
   /** More than the reader's queue and the sockets hold. */

@@ -16,8 +16,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +26,6 @@ import org.postgresql.PGConnection;
 
 /** Where streaming resumes. The fault model restores and promotes real servers. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ResumeIT {
 
   private CdcDatabase database;

@@ -11,8 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.net.TcpProxy;
 /** A gateway drops open connections without telling either end, and passes new ones. */
 @Tag("extended")
 @Timeout(value = 80, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SilentGatewayIT {
 
   /** No reader can resume before the server has freed the slot. */

@@ -6,14 +6,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the task tells outbox_status. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StatusReportsIT {
 
   private static final String CONFIRMED = "SELECT confirmed_flush_lsn FROM pg_replication_slots";

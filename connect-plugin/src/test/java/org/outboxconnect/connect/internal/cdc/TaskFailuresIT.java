@@ -7,8 +7,6 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
@@ -17,7 +15,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A task fails where retrying cannot help, and only there. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TaskFailuresIT {
 
   @Test

@@ -14,15 +14,12 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.transforms.Transformation;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ChainCopiesTest {
 
   /** Has a network error in the method that its setting names. */

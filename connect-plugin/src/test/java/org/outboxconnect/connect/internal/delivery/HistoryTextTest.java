@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,7 +14,6 @@ import org.outboxconnect.connect.internal.delivery.policy.History.Note;
 import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HistoryTextTest {
 
   private static final long NOW = 1_800_000_000_000L;

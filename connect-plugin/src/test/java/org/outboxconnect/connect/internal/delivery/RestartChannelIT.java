@@ -11,8 +11,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.delivery.RestartRequest.Reason;
@@ -22,7 +20,6 @@ import org.outboxconnect.stack.process.Wait;
 import org.outboxconnect.stack.process.WorkFolder;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RestartChannelIT {
 
   private static final Map<String, String> SETTINGS = Map.of("name", "any \"name\"");

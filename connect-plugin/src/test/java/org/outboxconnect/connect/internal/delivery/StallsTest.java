@@ -13,8 +13,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +26,6 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Partitions;
 
 /** The meter and the policy together, from one task to the next. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StallsTest implements Ticker, Surroundings.Timers {
 
   private static final int STALL_SECONDS = 20;

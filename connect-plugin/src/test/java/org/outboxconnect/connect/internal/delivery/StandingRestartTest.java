@@ -9,13 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.connect.internal.delivery.policy.History;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StandingRestartTest implements Ticker {
 
   private static final RestartRequest OF_EARLIER_RELEASE = HistoryText.write(History.NONE, 1);

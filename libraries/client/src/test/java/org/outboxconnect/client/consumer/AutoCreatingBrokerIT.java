@@ -10,8 +10,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** The broker creates every topic that a client asks for, with one partition. */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AutoCreatingBrokerIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

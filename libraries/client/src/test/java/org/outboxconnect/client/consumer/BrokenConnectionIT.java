@@ -9,8 +9,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * A record breaks the connection on which it is handled. OutageIT has the breaks of everybody's.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BrokenConnectionIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -7,8 +7,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A record that takes the process with it: each attempt ends in a real process that is gone. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CrashIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -8,8 +8,6 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +18,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** PostgreSQL runs with {@code synchronous_commit=off} and is killed after an acknowledgement. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DurabilityIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

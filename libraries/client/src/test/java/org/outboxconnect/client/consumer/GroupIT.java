@@ -17,8 +17,6 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Several members, and handlers that take longer than the group would wait. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class GroupIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

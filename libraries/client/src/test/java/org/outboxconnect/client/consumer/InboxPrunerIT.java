@@ -15,8 +15,6 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +26,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** Pruning against a real broker, and what happens without asking it. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxPrunerIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -27,8 +27,6 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +38,6 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.postgresql.ds.PGSimpleDataSource;
 
 @Isolated("sets GlobalOpenTelemetry")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxTracingTest {
 
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";

@@ -6,8 +6,6 @@ import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,7 +14,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** A consumer whose inbox table has lost its primary key. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxWithoutKeyIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -10,8 +10,6 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +26,6 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /** A busy key has waited for a weekend: each batch and each step of a redrive stays as cheap. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ManyParkedIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -17,8 +17,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,7 +29,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Servers that go and come back, which is the fault of no record. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutageIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

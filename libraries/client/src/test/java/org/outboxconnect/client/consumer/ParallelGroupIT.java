@@ -8,8 +8,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Consumers with parallel keys that are killed, join and leave while records are running. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParallelGroupIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -10,8 +10,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A consumer with parallel keys loses or releases partitions that have unfinished records. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParallelHandoverIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -21,8 +21,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,7 +30,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** One consumer that handles the keys of one partition in parallel. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParallelKeysIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

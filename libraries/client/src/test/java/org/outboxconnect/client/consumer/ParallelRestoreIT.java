@@ -12,8 +12,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,7 +29,6 @@ import org.postgresql.ds.PGSimpleDataSource;
  * nor {@code inbox_progress} shows that.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParallelRestoreIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -26,8 +26,6 @@ import org.apache.avro.message.BinaryMessageEncoder;
 import org.apache.kafka.common.serialization.Deserializer;
 import org.apache.kafka.common.serialization.Serializer;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -42,7 +40,6 @@ import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.stack.process.Wait;
 
 /** Binary payloads, tombstones and references at the consumer. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class PayloadsIT {
 

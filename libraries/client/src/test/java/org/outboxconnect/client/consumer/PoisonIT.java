@@ -14,8 +14,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +25,6 @@ import org.outboxconnect.client.EndedTransactionException;
 
 /** Records that can't be handled, among others that can. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PoisonIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

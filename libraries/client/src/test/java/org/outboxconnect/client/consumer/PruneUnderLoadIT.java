@@ -14,8 +14,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,7 +30,6 @@ import org.postgresql.ds.PGSimpleDataSource;
  * -Dit.test=PruneUnderLoadIT -Dfailsafe.failIfNoSpecifiedTests=false}
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PruneUnderLoadIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

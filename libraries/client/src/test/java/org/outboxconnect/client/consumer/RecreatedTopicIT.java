@@ -12,8 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A topic is deleted and recreated, so that other records have the same offsets. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RecreatedTopicIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

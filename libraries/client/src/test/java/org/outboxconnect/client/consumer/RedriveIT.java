@@ -15,8 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +23,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The way back from the dead-letter topic. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RedriveIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -12,8 +12,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,7 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The consumer's database returns to an older state while the group's offsets stay ahead. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RestoredDatabaseIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

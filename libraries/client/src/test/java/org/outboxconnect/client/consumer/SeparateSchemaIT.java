@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,7 +22,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** An application that has its own table named inbox, and numeric event IDs. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SeparateSchemaIT {
 
   private static final String SCHEMA = "Outbox-Connect";

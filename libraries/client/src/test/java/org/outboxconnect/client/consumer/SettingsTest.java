@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +16,6 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.contract.internal.Backoff;
 import org.postgresql.ds.PGSimpleDataSource;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SettingsTest {
 
   private static final Map<String, Object> NEEDED =

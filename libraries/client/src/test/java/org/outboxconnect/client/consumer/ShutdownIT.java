@@ -16,8 +16,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +25,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 
 /** How a consumer ends. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ShutdownIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

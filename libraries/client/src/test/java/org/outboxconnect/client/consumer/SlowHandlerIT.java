@@ -14,8 +14,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,7 +22,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The size of the default transaction, with a handler that takes as long as a remote call. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SlowHandlerIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

@@ -12,15 +12,12 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Failures in a framework's commit. OutageIT and DurabilityIT also use such a runner. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TransactionRunnerIT {
 
   @RegisterExtension static final ConsumerStack stack = new ConsumerStack();

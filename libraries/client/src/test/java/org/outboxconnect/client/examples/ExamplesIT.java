@@ -14,8 +14,6 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,7 +32,6 @@ import org.outboxconnect.client.OutboxWriter;
 @Tag("extended")
 @ParameterizedClass(name = "{0}")
 @EnumSource(OutboxMode.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ExamplesIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("examples");

@@ -23,8 +23,6 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -37,7 +35,6 @@ import org.outboxconnect.client.OutboxWriter;
 
 /** The outbox in transactions of Micronaut, nested ones and callbacks. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MicronautIT {
 
   @RegisterExtension static final OutboxDatabase database = OutboxDatabase.named("micronaut");

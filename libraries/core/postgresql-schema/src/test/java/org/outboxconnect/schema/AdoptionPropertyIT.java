@@ -15,8 +15,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.outboxconnect.schema.GeneratedTable.Trait;
@@ -25,7 +23,6 @@ import org.outboxconnect.schema.GeneratedTable.Trait;
  * Generated tables are adopted beside a writer. -Dadoption.seed and -Dadoption.tables vary them.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptionPropertyIT {
 
   private static final int TABLES = Integer.getInteger("adoption.tables", 30);

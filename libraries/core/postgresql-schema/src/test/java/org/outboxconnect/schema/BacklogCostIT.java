@@ -10,8 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +22,6 @@ import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
  * Counts what each repeated statement reads beside a backlog, and beside one of five times that.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BacklogCostIT {
 
   /** Above every limit, so that the larger backlog has no reason to cost more. */

@@ -11,8 +11,6 @@ import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -20,7 +18,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** Restores more than the server's WAL limit beside the slot of another tool. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BatchedRestoreIT {
 
   private static final int EVENTS = 50_000;

@@ -7,8 +7,6 @@ import java.sql.Connection;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scans that start at a bookmark, or stop at a limit, overlook nothing. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BookmarksIT {
 
   private static final String FLAG_ONE =

@@ -10,8 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -21,7 +19,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** From one set of shards to another while services go on; relays are played by the test. */
 @ParameterizedClass(name = "{1} to {2} shards on PostgreSQL {0}")
 @CsvSource({"18, 2, 3", "15, 1, 2", "18, 3, 1"})
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class ChangeShardsIT {
 

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -18,7 +16,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CreatePollingIT {
 
   private static final String COLUMNS =

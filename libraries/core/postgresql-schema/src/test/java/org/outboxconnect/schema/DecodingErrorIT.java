@@ -7,8 +7,6 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -18,7 +16,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** PostgreSQL 17.6 reads freed memory if a session decodes a row again after a decoding error. */
 @RequiredTool({"psql", "postgres-17.6"})
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DecodingErrorIT {
 
   private static final String DECODE =

@@ -10,8 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +18,6 @@ import org.postgresql.PGConnection;
 
 /** Dropping needs the whole table for a moment, and never makes writers wait for somebody else. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @OldestInSoak
 class DropPartitionLocksIT extends DatabasePerTest {
 

@@ -7,15 +7,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A partition goes when all its rows are published and confirmed, and not before. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 @OldestInSoak
 class DropPartitionsIT extends DatabasePerTest {

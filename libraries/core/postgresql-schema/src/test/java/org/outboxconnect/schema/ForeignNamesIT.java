@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the SQL and the migrator conclude from a user's object that has one of our names. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ForeignNamesIT {
 
   @Test

@@ -7,8 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +14,6 @@ import org.junit.jupiter.api.Test;
  * The events that OutboxCdcSource holds; the test makes the relay's calls with the relay's role.
  */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HeldEventsIT {
 
   private static final String SESSION = "00000000-0000-0000-0000-00000000000a";

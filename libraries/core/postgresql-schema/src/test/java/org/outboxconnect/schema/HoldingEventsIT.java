@@ -6,14 +6,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The functions with which the connector stores and reads held events. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HoldingEventsIT {
 
   private TestDatabase database;

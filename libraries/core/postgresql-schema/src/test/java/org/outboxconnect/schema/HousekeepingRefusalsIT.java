@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -19,7 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HousekeepingRefusalsIT {
 
   private static TestDatabase database;

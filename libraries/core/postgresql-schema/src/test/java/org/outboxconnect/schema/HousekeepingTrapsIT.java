@@ -7,15 +7,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Ways in which a row could be taken for published, or be thrown away, although no relay saw it.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class HousekeepingTrapsIT {
 

@@ -3,15 +3,12 @@ package org.outboxconnect.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One life of an inbox on the versions between the oldest and the newest. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxOtherVersionsIT {
 
   @ParameterizedTest(name = "PostgreSQL {0}")

@@ -12,13 +12,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeping up the days of an inbox never makes consumers wait for somebody else's transaction. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 @OldestInSoak
 class InboxPartitionLocksIT extends DatabasePerTest {

@@ -9,15 +9,12 @@ import static org.outboxconnect.schema.DailyInbox.receiveNow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The inbox by days of ids: the same message is recognised wherever it lies, and days go whole. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 @PostgresVersions
 class InboxPartitionsIT extends DatabasePerTest {

@@ -7,14 +7,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
 /** Rows whose positions say nothing about whether the slot has seen them. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class LoadedRowsIT {
 

@@ -16,8 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +26,6 @@ import org.postgresql.PGConnection;
 /** Runs the psql commands of docs/operations/slot-recovery.md in every state of the slot. */
 @RequiredTool("psql")
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class LostSlotChapterIT {
 
   private static final Pattern SQL = Pattern.compile("^((?:DO|SELECT) .*;)$", Pattern.MULTILINE);

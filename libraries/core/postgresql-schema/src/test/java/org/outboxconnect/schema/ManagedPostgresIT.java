@@ -10,8 +10,6 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +19,6 @@ import org.outboxconnect.testing.RequiredTool;
 import org.postgresql.util.PSQLWarning;
 
 /** Imitates the restrictions and defaults of managed services. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class ManagedPostgresIT {
 

@@ -9,8 +9,6 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -18,7 +16,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 /** Rows that no slot has seen are never marked, whatever a later slot confirms. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @OldestInSoak
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class MarkBaselineIT {
 

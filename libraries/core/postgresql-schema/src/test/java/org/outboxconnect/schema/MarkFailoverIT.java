@@ -9,8 +9,6 @@ import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -18,7 +16,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** A note that was taken on the old primary is worth as much on the new one as the slot there. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MarkFailoverIT {
 
   private static final String MARK = "SELECT outbox_mark_published()";

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,7 +13,6 @@ import org.outboxconnect.schema.internal.SchemaPart;
 
 /** Edits a copy of the sources, as CONTRIBUTING.md describes. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MigrationWriterIT {
 
   @Test

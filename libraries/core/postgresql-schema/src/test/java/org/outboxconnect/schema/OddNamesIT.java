@@ -7,8 +7,6 @@ import static org.outboxconnect.schema.Event.anEvent;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -20,7 +18,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Names that break careless quoting, cut names, or close a template too early. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class OddNamesIT {
 

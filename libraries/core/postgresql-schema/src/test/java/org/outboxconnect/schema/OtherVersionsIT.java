@@ -4,15 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.schema.Event.anEvent;
 
 import java.sql.SQLException;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The versions between the oldest and the newest, which all other tests run on. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OtherVersionsIT {
 
   @ParameterizedTest(name = "PostgreSQL {0}")

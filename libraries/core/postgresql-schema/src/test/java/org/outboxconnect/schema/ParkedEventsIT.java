@@ -6,8 +6,6 @@ import static org.outboxconnect.schema.Event.anEvent;
 
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -20,7 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParkedEventsIT {
 
   private static final String STATES =

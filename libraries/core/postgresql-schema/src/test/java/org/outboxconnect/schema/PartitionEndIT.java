@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.testing.SuspendedWalWriter;
 import org.postgresql.PGConnection;
 
 /** The position behind the last row of a partition is noted when no more rows can come. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 @OldestInSoak
 class PartitionEndIT extends DatabasePerTest {

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.outboxconnect.stack.postgres.PostgresServer;
@@ -13,7 +11,6 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 /** A standby takes over; its timeline is another one. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PartitionFailoverIT {
 
   private static final String EXPIRED =

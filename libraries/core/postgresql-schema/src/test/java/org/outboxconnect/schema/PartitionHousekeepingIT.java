@@ -6,14 +6,11 @@ import static org.outboxconnect.schema.Event.anEvent;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The functions of V2 on a partitioned outbox. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @PostgresVersions
 class PartitionHousekeepingIT extends DatabasePerTest {
 

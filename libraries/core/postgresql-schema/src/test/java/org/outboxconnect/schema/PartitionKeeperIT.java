@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -15,7 +13,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 /** The daily jobs run by a login that is no superuser. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @OldestInSoak
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class PartitionKeeperIT {
 

@@ -7,13 +7,10 @@ import static org.outboxconnect.schema.Event.anEvent;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The administrator's files on a partitioned outbox. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 @PostgresVersions
 class PartitionPublicationIT extends DatabasePerTest {

@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One life of a partition on the versions between the oldest and the newest. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PartitionsOtherVersionsIT {
 
   private static final String APPEND = "SELECT daily_append('Order', '42', 'OrderPlaced', '{}')";

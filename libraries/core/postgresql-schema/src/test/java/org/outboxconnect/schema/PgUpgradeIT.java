@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.testing.RequiredTool;
@@ -15,7 +13,6 @@ import org.outboxconnect.testing.UpgradableCluster;
 /** The major upgrade of docs/operations/upgrading.md, with a real pg_upgrade. */
 @Tag("extended")
 @RequiredTool({"psql", "postgres-17", "postgres-18"})
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PgUpgradeIT {
 
   @Test

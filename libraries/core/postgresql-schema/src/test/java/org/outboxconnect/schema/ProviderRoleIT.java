@@ -6,8 +6,6 @@ import static org.outboxconnect.schema.Event.anEvent;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * A managed database gives nobody a superuser: its administrator has CREATEROLE, CREATEDB and some
  * way to replicate. A server of its own, because no role of ours may be there before.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class ProviderRoleIT {
 

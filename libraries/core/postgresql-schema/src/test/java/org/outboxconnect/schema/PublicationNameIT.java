@@ -8,13 +8,10 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Names that pgoutput changes when Debezium sends them unquoted. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class PublicationNameIT {
 

@@ -9,8 +9,6 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.Readme.Block;
@@ -20,7 +18,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Runs the psql commands and SQL statements of the pages on the schema, from top to bottom. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReadmeIT {
 
   @Test

@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,7 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the registry remembers, and how housekeeping and outbox_status use it. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RegistryIT {
 
   private static final String UNPUBLISHED = "SELECT payload FROM outbox WHERE published_at IS NULL";

@@ -7,8 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,7 +15,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Whether a relay can see an event is asked in two places: by the write functions, fast, and by
  * housekeeping, in words. A row that one keeps the other must not throw away.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class RelayObstacleIT {
 

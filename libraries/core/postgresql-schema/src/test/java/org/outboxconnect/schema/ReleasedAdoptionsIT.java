@@ -15,8 +15,6 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adoptions that schema V11 has made keep working, and are examined by the current rules. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReleasedAdoptionsIT {
 
   private static final int RELEASED = 11;

@@ -8,8 +8,6 @@ import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +16,6 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 
 /** {@link OutboxProblem} has the right code on a schema without the column problem_code. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReleasedProblemsIT {
 
   private static final String STATUS = "SELECT * FROM outbox_status";

@@ -9,15 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 
 /** Retained rows are sent again, by an UPDATE or by the replay functions. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReplayIT {
 
   private static final String ROWS = "SELECT event::text FROM outbox AS event ORDER BY position";

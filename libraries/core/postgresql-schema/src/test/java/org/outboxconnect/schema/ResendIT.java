@@ -14,8 +14,6 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -24,7 +22,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 @Tag("extended")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ResendIT {
 
   private static final String RESEND = "SELECT outbox_resend(keep_rows => false)";

@@ -12,8 +12,6 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -23,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Nothing is sent, and no row deleted, while no relay would see it. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @OldestInSoak
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class ResendRefusalsIT {
 

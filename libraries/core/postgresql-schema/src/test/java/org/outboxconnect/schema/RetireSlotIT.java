@@ -11,8 +11,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +18,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** recovery/retire_slot.sql drops a slot without losing an event. */
 @RequiredTool("psql")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class RetireSlotIT {
 

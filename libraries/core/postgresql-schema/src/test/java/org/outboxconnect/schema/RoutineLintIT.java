@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.internal.SchemaPart;
@@ -18,7 +16,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** Runs plpgsql_check on the routines that the migrations since outbox V24 and inbox V8 define. */
 @Tag("ci")
 @RequiredTool("postgres-15")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RoutineLintIT {
 
   private static final Pattern DEFINED =

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
@@ -19,7 +17,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 @Tag("ci")
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RulesIT {
 
   private static TestDatabase database;

@@ -8,8 +8,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +15,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** When writers store safety copies, and what becomes of them. The test makes the relay's calls. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SafetyCopiesIT {
 
   private static final String COPIES = "SELECT event -> 'payload' FROM outbox_copies ORDER BY lsn";

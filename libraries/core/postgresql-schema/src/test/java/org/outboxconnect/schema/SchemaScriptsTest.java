@@ -8,12 +8,9 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SchemaScriptsTest {
 
   private static final Path FOLDER = Path.of(System.getProperty("outbox.root"), "schema");

@@ -10,8 +10,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +22,6 @@ import org.outboxconnect.schema.internal.SchemaPart;
  * repository instead of the jar, because {@code scripts/migration} first rewrites them through it.
  */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SchemaSourcesIT {
 
   private static final String SUBJECT = System.getProperty("outbox.migration", "");

@@ -5,8 +5,6 @@ import static org.outboxconnect.schema.Event.anEvent;
 
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,7 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.testing.RequiredTool;
 
 /** The migrations as other people run them: by the plain owner of a schema that isn't public. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class SchemaToolsIT {
 

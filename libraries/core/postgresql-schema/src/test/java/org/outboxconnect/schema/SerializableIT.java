@@ -8,8 +8,6 @@ import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -19,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The outbox must not make transactions fail that have nothing else in common. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @PostgresVersions
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class SerializableIT {
 

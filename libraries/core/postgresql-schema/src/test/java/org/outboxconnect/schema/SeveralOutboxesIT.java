@@ -8,8 +8,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -17,7 +15,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 /** The administrator's files, run for more than one outbox of a database. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @OldestInSoak
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class SeveralOutboxesIT {
 

@@ -13,8 +13,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -25,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Two relays share an outbox: each aggregate comes out of one slot, and of no other. */
 @ParameterizedClass(name = "PostgreSQL {0}")
 @MethodSource("org.outboxconnect.schema.SharedPostgres#shardMajorsWithOldestInSoak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 @Tag("repeat")
 class ShardedOutboxIT {

@@ -9,15 +9,12 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.outboxconnect.testing.RequiredTool;
 
 /** {@code 3_slot.sql} while another session changes the catalog during slot creation. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("ci")
 class SlotCreationUnderLoadIT {
 

@@ -12,8 +12,6 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -22,7 +20,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** An event lives in WAL only while the slot can deliver it; otherwise it is a row that stays. */
 @ParameterizedClass(name = "{1} on PostgreSQL {0}")
 @CsvSource({"14, outbox_write", "18, outbox_write", "18, outbox_emit"})
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class SlotFirstIT {
 

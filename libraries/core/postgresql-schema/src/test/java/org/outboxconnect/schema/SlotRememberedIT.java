@@ -11,8 +11,6 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -21,7 +19,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A session that has seen a good slot a moment ago still notices what happens to it. */
 @ParameterizedClass(name = "{1} on PostgreSQL {0}")
 @CsvSource({"18, outbox_write", "15, outbox_write", "18, outbox_emit"})
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class SlotRememberedIT {
 

@@ -6,15 +6,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.schema.SchemaScripts.Script;
 
 /** The migrations after V4 on a database that is in use. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class UpgradeFromV4IT {
 

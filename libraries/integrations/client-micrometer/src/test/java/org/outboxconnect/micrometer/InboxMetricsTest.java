@@ -10,13 +10,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.DeadLetterReason;
 import org.outboxconnect.client.consumer.RecordPosition;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxMetricsTest {
 
   private static final RecordPosition POSITION = new RecordPosition("order.events", 0, 42);

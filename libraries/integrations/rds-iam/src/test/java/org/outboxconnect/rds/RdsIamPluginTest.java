@@ -7,8 +7,6 @@ import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,7 +14,6 @@ import org.postgresql.Driver;
 import org.postgresql.plugin.AuthenticationRequestType;
 
 /** The SDK signs tokens without a request, so nothing here opens a socket. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RdsIamPluginTest {
 
   private static final Map<String, String> SDK =

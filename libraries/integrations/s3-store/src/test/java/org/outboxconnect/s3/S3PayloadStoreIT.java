@@ -24,8 +24,6 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -49,7 +47,6 @@ import software.amazon.awssdk.services.s3.S3Client;
 /** From the writer through SeaweedFS to a handler. */
 @Tag("extended")
 @RequiredTool("weed")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class S3PayloadStoreIT {
 
   @RegisterExtension

@@ -20,8 +20,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,7 +29,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Most tests write the records themselves, to stage what a healthy relay would never send. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AuditIT {
 
   private static final String PAYLOAD = "\"confidential\"";

@@ -6,8 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /** The commands that doctor recommends lead to a healthy outbox. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AdviceIT {
 
   private static final int RELEASED = 11;

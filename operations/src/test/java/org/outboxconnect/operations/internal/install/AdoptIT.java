@@ -3,8 +3,6 @@ package org.outboxconnect.operations.internal.install;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -14,7 +12,6 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /** The rehearsal of {@code install --adopt}, and {@code uninstall --adopt}. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptIT {
 
   private static final String TABLE =

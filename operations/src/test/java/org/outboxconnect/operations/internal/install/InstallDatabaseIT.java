@@ -24,8 +24,6 @@ import liquibase.resource.CompositeResourceAccessor;
 import liquibase.resource.DirectoryResourceAccessor;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,7 +42,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** {@code install} and {@code uninstall} without a worker. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InstallDatabaseIT {
 
   private static final String HEALTHY = "SELECT outbox_relay_obstacle() IS NULL";

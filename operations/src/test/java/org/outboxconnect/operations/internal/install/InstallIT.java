@@ -10,8 +10,6 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,7 +22,6 @@ import org.outboxconnect.operations.internal.Operator;
 import org.outboxconnect.stack.process.Wait;
 
 /** {@code install} and {@code uninstall} with a worker. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InstallIT {
 
   static final String LEFTOVERS =

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.URLEncoder;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,7 +17,6 @@ import org.outboxconnect.operations.internal.server.Sql;
 
 /** A name that install passes to another system works, or is refused before any change. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class NamesIT {
 
   private static final String TOO_LONG = "a".repeat(64);

@@ -10,8 +10,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +23,6 @@ import org.outboxconnect.schema.internal.SchemaObject;
 
 /** {@code install} and {@code uninstall} beside objects of the user's that have our names. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class NamesakesIT {
 
   private static final String OBJECTS =

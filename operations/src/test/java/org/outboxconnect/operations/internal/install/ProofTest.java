@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.operations.internal.render.Presets;
 import org.outboxconnect.operations.internal.render.Relay;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ProofTest {
 
   @ParameterizedTest

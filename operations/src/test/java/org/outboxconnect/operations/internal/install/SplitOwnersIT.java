@@ -8,8 +8,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.operations.internal.Ctl;
@@ -17,7 +15,6 @@ import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.WorkFolder;
 
 /** An installation that the roles script of an earlier release has divided between two owners. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class SplitOwnersIT {
 

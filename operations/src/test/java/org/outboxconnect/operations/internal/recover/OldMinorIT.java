@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.operations.internal.Ctl;
@@ -17,7 +15,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** PostgreSQL 17.6 is below the minimum, and can crash when it decodes again after an error. */
 @Tag("extended")
 @RequiredTool("postgres-17.6")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OldMinorIT {
 
   @Test

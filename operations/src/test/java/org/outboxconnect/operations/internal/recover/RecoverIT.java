@@ -17,8 +17,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,7 +32,6 @@ import org.outboxconnect.operations.internal.server.ConnectClient;
 import org.outboxconnect.stack.process.Wait;
 
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoverIT {
 
   private static final String RELEASED =

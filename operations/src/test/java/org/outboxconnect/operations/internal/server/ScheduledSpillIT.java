@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,7 +13,6 @@ import org.outboxconnect.operations.internal.Installation;
 
 /** The chart runs {@code spill --above auto} every minute, so it may fail only at a real risk. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ScheduledSpillIT {
 
   @RegisterExtension final Installation shop = new Installation();

@@ -3,8 +3,6 @@ package org.outboxconnect.operations.internal.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -12,7 +10,6 @@ import org.outboxconnect.internal.url.DatabaseUrl;
 import org.outboxconnect.operations.internal.Installation;
 
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SessionSettingsIT {
 
   @RegisterExtension final Installation shop = new Installation();

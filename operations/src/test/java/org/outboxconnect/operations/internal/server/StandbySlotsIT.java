@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.operations.internal.Ctl;
@@ -26,7 +24,6 @@ import org.postgresql.PGConnection;
 
 /** What the commands say about the standbys that slots and commits wait for. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StandbySlotsIT {
 
   private static final String LIST = "synchronized_standby_slots";

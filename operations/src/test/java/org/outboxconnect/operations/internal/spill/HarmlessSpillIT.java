@@ -20,8 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +37,6 @@ import org.postgresql.replication.PGReplicationStream;
 
 /** A spill during an incident makes nothing worse. The test makes the connector's calls. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HarmlessSpillIT {
 
   private static final String OWN = " FROM pg_replication_slots WHERE slot_name = 'outbox'";

@@ -2,12 +2,9 @@ package org.outboxconnect.monitor.page.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.monitor.verdict.Judgement.Evidence;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class FormatTest {
 
   @Test

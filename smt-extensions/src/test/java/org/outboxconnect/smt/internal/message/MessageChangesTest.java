@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.outboxconnect.smt.OutboxMessageBuilder.aMessage;
 
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.smt.internal.row.LastFew;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MessageChangesTest {
 
   private final MessageChanges changes = new MessageChanges();

@@ -11,15 +11,12 @@ import static org.outboxconnect.smt.OutboxRecordBuilder.anOutboxInsert;
 import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.smt.OutboxMessageBuilder;
 
 /** What the guard asks of a record. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class LogicalMessageTest {
 
   @Test

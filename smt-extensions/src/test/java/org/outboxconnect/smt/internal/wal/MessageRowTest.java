@@ -3,15 +3,12 @@ package org.outboxconnect.smt.internal.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The one form that is an event, and what is next to it. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MessageRowTest {
 
   static final String ID = "01939f2e-7c00-7000-8000-000000000001";

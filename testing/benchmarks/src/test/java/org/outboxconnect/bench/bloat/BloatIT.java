@@ -7,8 +7,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.bench.bloat.TableSizes.Sample;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * full ones count.
  */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BloatIT {
 
   private static final int RATE = Integer.getInteger("outbox.soak.rate", 5_000);

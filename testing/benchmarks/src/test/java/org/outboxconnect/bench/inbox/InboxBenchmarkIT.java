@@ -7,8 +7,6 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.bench.pairing.Report;
@@ -17,7 +15,6 @@ import org.outboxconnect.bench.pairing.Side;
 
 /** That it measures what it says; how fast it was is no matter for a test. */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxBenchmarkIT {
 
   @Test

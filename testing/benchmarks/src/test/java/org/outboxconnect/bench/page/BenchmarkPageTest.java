@@ -7,15 +7,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.bench.pairing.Figure;
 import org.outboxconnect.bench.pairing.Report;
 import org.outboxconnect.bench.pairing.ResultsFile;
 import org.outboxconnect.bench.pairing.Side;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BenchmarkPageTest {
 
   @Test

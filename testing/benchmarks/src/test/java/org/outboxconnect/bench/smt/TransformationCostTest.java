@@ -8,14 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.bench.event.BenchEvent;
 import org.outboxconnect.bench.event.TracedEvent;
 
 /** That the benchmark's rows go all the way, as the contract has it. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TransformationCostTest {
 
   private static final PackagedSteps PACKAGED =

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.bench.pairing.Report;
@@ -13,7 +11,6 @@ import org.outboxconnect.bench.pairing.ResultsFile;
 import org.outboxconnect.bench.pairing.Side;
 
 /** That it measures what it says; how fast it was is no matter for a test. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("soak")
 class WriterBenchmarkIT {
 

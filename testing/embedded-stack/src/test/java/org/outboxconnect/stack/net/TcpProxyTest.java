@@ -19,13 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.outboxconnect.stack.process.FreePorts;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Timeout(60)
 class TcpProxyTest {
 

@@ -10,8 +10,6 @@ import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +18,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Existing tables are adopted while their writers keep running. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AdoptedTablesIT {
 
   private static final String JSON = "org.apache.kafka.connect.json.JsonConverter";

@@ -10,8 +10,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +23,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Failures in the task, an SMT or a converter. Each event has its number as its type. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ChainFailuresIT {
 
   private static final String CDC = "outbox-cdc.json";

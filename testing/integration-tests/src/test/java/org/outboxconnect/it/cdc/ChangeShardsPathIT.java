@@ -7,8 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +20,6 @@ import org.outboxconnect.testing.RequiredTool;
  */
 @Tag("extended")
 @RequiredTool("psql")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ChangeShardsPathIT {
 
   @Nested

@@ -3,8 +3,6 @@ package org.outboxconnect.it.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -13,7 +11,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Kafka cannot have two topics whose names differ only in dots and underscores. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CollidingTopicsIT {
 
   private static final String POLICY = "transforms.guard.on.violation";

@@ -9,8 +9,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +18,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** The packaged connector with the keys that security.md adds for TLS, and SCRAM as the login. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DatabaseTlsIT {
 
   private static final String OF_THE_RELAY = " WHERE usename = '" + CdcPipeline.RELAY + "'";

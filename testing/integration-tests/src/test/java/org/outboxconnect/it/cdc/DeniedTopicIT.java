@@ -8,8 +8,6 @@ import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.acl.AclOperation;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.stack.connect.ConnectCluster;
 
 /** A broker with ACLs that keep the worker from writing to one topic. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DeniedTopicIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Acls::enable);

@@ -6,8 +6,6 @@ import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.Wait;
  * What stops EventRouter or the producer behind it on a real worker, with the guard and without.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class EventRouterTrapsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

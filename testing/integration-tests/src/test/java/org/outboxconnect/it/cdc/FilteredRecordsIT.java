@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,7 +14,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** An exactly-once worker does not report the records of a poll if an SMT drops all of them. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class FilteredRecordsIT {
 
   /** More than the CDC relay keeps in flight. */

@@ -3,8 +3,6 @@ package org.outboxconnect.it.cdc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,7 +10,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Guard and counters on the workers before the one that all other tests have. */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class GuardOnOlderWorkersIT {
 
   @Nested

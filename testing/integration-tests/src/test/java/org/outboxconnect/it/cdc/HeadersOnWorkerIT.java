@@ -13,8 +13,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The transformations on a real worker: what it shows of them, and what it refuses. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class HeadersOnWorkerIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,7 +13,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Workers with OpenTelemetry's interceptor or agent, and with Strimzi's metrics reporter. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InstrumentedWorkerIT {
 
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";

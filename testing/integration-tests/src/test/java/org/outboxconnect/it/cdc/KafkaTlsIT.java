@@ -15,8 +15,6 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +31,6 @@ import org.outboxconnect.stack.process.Wait;
  * but SASL_SSL with SCRAM-SHA-512.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class KafkaTlsIT {
 
   private static final String USER = "outbox-worker";

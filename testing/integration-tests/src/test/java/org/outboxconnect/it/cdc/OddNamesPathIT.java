@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +25,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** The pipeline on a database and a schema with odd names. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OddNamesPathIT {
 
   private static final String DATABASE = "Sales-1 a.b \"x\" it's $d ${e} \\f &g=h #i @j:k;l ä€";

@@ -9,8 +9,6 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Runs the examples for Node and Python, each with its real driver, against the CDC relay. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OtherLanguagesIT {
 
   /** Debian's, which has Debian's packages. */

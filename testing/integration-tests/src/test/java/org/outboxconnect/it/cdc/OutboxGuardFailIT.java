@@ -6,8 +6,6 @@ import java.sql.SQLException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,7 +13,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Rows and tables that stop the packaged relay: what it says, and how it goes on. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardFailIT {
 
   private static final String MARK = "DE00MARKED";

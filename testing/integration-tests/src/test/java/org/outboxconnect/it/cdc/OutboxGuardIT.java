@@ -17,8 +17,6 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Rows that can't be sent go to the quarantine topic, and the relay goes on. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OutboxGuardIT {
 
   private static final int LIMIT = 20_000;

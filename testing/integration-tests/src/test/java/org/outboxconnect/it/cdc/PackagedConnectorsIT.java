@@ -13,8 +13,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +28,6 @@ import org.outboxconnect.stack.EmbeddedStackBuilder;
  * Every connector file of {@code connector-configs} as it is; ShardedPathIT runs the sharded one.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PackagedConnectorsIT {
 
   private static final int TRANSACTIONS = 20;

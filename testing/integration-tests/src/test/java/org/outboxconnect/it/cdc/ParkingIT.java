@@ -5,14 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.outboxconnect.client.OutboxEvent;
 
 /** The packaged connector gets past an event that it cannot send. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParkingIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();

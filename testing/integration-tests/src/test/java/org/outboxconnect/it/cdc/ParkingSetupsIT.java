@@ -14,8 +14,6 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,7 +28,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Where parking works, and where validation refuses it. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParkingSetupsIT {
 
   private static final String PRESET = "outbox-cdc.json";

@@ -10,8 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The packaged connector on an outbox that is cut by days. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PartitionedPathIT {
 
   private static final String EVENT_OF_AN_OLD_DAY =

@@ -8,8 +8,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,7 +16,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Polling on an ordinary worker, and CDC on an exactly-once worker, each limited to 20 kB/s. */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ProducerQuotaIT {
 
   private static final int EVENTS = 1_100;

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -17,7 +15,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** Before PostgreSQL 17 a standby has no copy of the slot. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotedWithoutSlotIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(14);

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.stack.process.Wait;
  * ClusterFaultsIT} covers the other cases.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RebalanceIT {
 
   /** The promise with the packaged worker properties; Connect's defaults take five minutes. */

@@ -7,8 +7,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,7 +21,6 @@ import org.outboxconnect.testing.RequiredTool;
  */
 @RequiredTool("psql")
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RecoveryIT {
 
   private static final String KEPT =

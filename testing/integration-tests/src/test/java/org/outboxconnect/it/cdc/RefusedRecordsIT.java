@@ -10,8 +10,6 @@ import java.util.Random;
 import java.util.UUID;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,7 +21,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
 
 /** Valid records that their topic refuses. {@link DeniedTopicIT} has the cases that need ACLs. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RefusedRecordsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

@@ -16,8 +16,6 @@ import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.apache.kafka.common.config.provider.ConfigProvider;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +31,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * the service's call that creates a connector: outboxctl never gets its address.
  */
 @Tag("soak") // in CI, NeighboursIT runs both relays on Connect 3.7 without our worker properties
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RestrictedWorkerIT {
 
   private static final List<String> RELAYS = List.of("cdc", "polling");

@@ -7,8 +7,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +19,6 @@ import org.outboxconnect.stack.process.Wait;
  * Retained rows are marked once Kafka has acknowledged them, and not when the relay has read them.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RetainedMarksIT {
 
   private static final String MARK = "SELECT outbox_mark_published()";

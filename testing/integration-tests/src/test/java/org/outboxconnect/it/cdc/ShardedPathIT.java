@@ -9,8 +9,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +20,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** Two connectors share an outbox, on one worker. */
 @Tag("extended")
 @RequiredTool("psql")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ShardedPathIT {
 
   private static final int AGGREGATES = 30;

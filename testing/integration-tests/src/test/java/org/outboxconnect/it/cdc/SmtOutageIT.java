@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,7 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
  * event Connect has failed it, and that it can copy another plugin's SMT.
  */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SmtOutageIT {
 
   @RegisterExtension

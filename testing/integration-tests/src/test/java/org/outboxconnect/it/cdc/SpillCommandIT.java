@@ -9,8 +9,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** When the command takes a slot and when it does not, and what a killed one leaves. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillCommandIT {
 
   /** Has the documented privileges and no others. */

@@ -5,13 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import java.util.List;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The packaged command moves a slot's events into the table, and the connector sends them. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline().inOwnSchema();

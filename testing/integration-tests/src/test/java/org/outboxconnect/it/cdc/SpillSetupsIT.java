@@ -12,8 +12,6 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,7 +24,6 @@ import org.postgresql.PGConnection;
 
 /** Whatever a slot carries arrives through a spill as it does when it is streamed. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillSetupsIT {
 
   @Nested

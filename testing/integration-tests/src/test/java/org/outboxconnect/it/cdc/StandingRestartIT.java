@@ -13,8 +13,6 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +25,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** An event fails the task, which asks for a restart. That restart is impossible for a while. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StandingRestartIT {
 
   private static final String CDC = "outbox-cdc.json";

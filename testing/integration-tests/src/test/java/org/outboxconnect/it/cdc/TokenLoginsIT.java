@@ -18,8 +18,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -36,7 +34,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * changing.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TokenLoginsIT {
 
   private static final String TOKEN = "t0k3n-";

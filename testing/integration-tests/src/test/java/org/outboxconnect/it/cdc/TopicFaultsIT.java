@@ -1,7 +1,5 @@
 package org.outboxconnect.it.cdc;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -11,7 +9,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Both relays against topics that refuse or are deleted. Before 4.2, Connect splits endlessly. */
 @Tag("extended")
 @Timeout(300)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TopicFaultsIT {
 
   abstract static class OnWorker {

@@ -11,8 +11,6 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +25,6 @@ import org.outboxconnect.stack.process.Wait;
  * happens when the second one leaves one of the keys as the packaged file has it.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TwoServicesIT {
 
   private static final int EVENTS = 20;

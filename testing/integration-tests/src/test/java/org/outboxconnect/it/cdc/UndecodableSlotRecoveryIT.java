@@ -6,8 +6,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,7 +17,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** Slot recovery on PostgreSQL 17 while OutboxCdcSource is not stopped, but has failed. */
 @Tag("extended")
 @RequiredTool("psql")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class UndecodableSlotRecoveryIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(17);

@@ -1,8 +1,6 @@
 package org.outboxconnect.it.comparison;
 
 import java.time.Duration;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +15,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("extended")
 @Timeout(400)
 @TestMethodOrder(OrderAnnotation.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DebeziumComparisonIT {
 
   @RegisterExtension

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,7 +14,6 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 /** Each of three brokers is killed in turn while four services write, and everything arrives. */
 @Tag("soak")
 @Timeout(900)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BrokerFailoverIT {
 
   @RegisterExtension

@@ -15,8 +15,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.Wait;
  * drain rate. A quota sets that rate, so that it does not depend on the cores that the writers use.
  */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CatchUpIT {
 
   private static final Duration OUTAGE = Duration.ofMinutes(Long.getLong("outage.minutes", 5));

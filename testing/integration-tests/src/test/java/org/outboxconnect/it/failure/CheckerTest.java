@@ -10,13 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.it.failure.Difference.Kind;
 
 /** Each kind of difference is planted and must be found. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CheckerTest {
 
   private static final Aggregate CART = new Aggregate("Cart", "1");

@@ -3,8 +3,6 @@ package org.outboxconnect.it.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,7 +18,6 @@ import org.outboxconnect.stack.EmbeddedStackBuilder;
  */
 @Tag("soak")
 @Timeout(900)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ClusterFaultsIT {
 
   @Nested

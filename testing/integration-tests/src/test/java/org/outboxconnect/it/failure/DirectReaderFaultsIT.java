@@ -3,8 +3,6 @@ package org.outboxconnect.it.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,7 +14,6 @@ import org.outboxconnect.it.cdc.CdcPipeline;
  * kills its worker.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DirectReaderFaultsIT {
 
   @RegisterExtension

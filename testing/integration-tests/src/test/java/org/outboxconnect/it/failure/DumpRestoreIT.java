@@ -8,8 +8,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,7 +23,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** On PostgreSQL 14, because pg_dump cannot read a server that is newer than itself. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class DumpRestoreIT {
 
   @RegisterExtension

@@ -9,8 +9,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,7 +24,6 @@ import org.outboxconnect.stack.process.Wait;
  * topic is read by a consumer that doesn't ask for committed records only, and by no other.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ExactlyOnceKillsIT {
 
   private static final int PER_SECOND = 1_500;

@@ -1,7 +1,5 @@
 package org.outboxconnect.it.failure;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -9,7 +7,6 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** Half of {@link MixedSoak}. */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MixedSoakOn18IT {
 
   @RegisterExtension

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,7 +16,6 @@ import org.outboxconnect.it.failure.Rewind.Source;
 /** Each operator action once, while services write in all modes. {@link MixedSoak} mixes them. */
 @Tag("ci")
 @Timeout(600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OperatorActionsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack);

@@ -6,8 +6,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +20,6 @@ import org.outboxconnect.it.failure.Parked.Phase;
 /**
  * Crashes while events are parked or released, with both readers. {@link MixedSoak} has them too.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParkingFaultsIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline(Operator::stack);

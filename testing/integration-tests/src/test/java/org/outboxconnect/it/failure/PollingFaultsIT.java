@@ -6,8 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,7 +17,6 @@ import org.outboxconnect.it.cdc.CdcPipeline;
 
 /** The same faults as those of the other relay, for the one that polls. */
 @Timeout(900)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingFaultsIT {
 
   private static final List<OutboxMode> MODES = List.of(OutboxMode.RETAINED);

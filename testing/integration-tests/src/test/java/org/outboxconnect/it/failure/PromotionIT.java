@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +17,6 @@ import org.outboxconnect.stack.process.Wait;
 /** The primary dies while four services write, and a standby with a copy of the slot takes over. */
 @Tag("extended")
 @Timeout(600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PromotionIT {
 
   private static final List<OutboxMode> MODES = List.of(OutboxMode.TRANSIENT, OutboxMode.RETAINED);

@@ -11,8 +11,6 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,7 +26,6 @@ import org.outboxconnect.stack.process.Wait;
 /** Nothing is written to the outbox for a long time; only heartbeats pass. */
 @Tag("extended")
 @Timeout(600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class QuietOutboxIT {
 
   private static final int DROPS = 50;

@@ -3,8 +3,6 @@ package org.outboxconnect.it.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,7 +16,6 @@ import org.outboxconnect.testing.RequiredTool;
 @Tag("extended")
 @Timeout(600)
 @RequiredTool("psql")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RelayChangeIT {
 
   @Nested

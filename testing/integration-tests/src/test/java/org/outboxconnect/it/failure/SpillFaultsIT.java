@@ -14,8 +14,6 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,7 +30,6 @@ import org.outboxconnect.stack.process.Wait;
  * Spills keep a stalled slot below {@code max_slot_wal_keep_size}, and survive crashes. {@link
  * MixedSoak} has the crashes too.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SpillFaultsIT {
 
   private static final List<OutboxMode> MODES = List.of(OutboxMode.values());

@@ -13,8 +13,6 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,7 +30,6 @@ import org.outboxconnect.stack.connect.ConnectorFile;
  */
 @Tag("extended")
 @Timeout(600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class UnusualLoadIT {
 
   private static final List<OutboxMode> ALL_MODES =

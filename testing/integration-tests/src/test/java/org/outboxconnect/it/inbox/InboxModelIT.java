@@ -9,8 +9,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,7 +20,6 @@ import org.outboxconnect.testing.RequiredTool;
  */
 @Tag("extended")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class InboxModelIT {
 
   private static final int WAVE = 50;

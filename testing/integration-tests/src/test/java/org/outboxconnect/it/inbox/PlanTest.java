@@ -11,13 +11,10 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.client.consumer.TransactionPer;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PlanTest {
 
   private static final List<Plan> PLANS =

@@ -6,14 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.KeyPolicy;
 import org.outboxconnect.it.inbox.Journal.Effect;
 
 /** Each way to break the promise is planted and must be found. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class VerdictTest {
 
   private static final Plan WAITING = planWith(KeyPolicy.WAIT);

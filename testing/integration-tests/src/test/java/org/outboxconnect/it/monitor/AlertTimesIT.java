@@ -16,8 +16,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,7 +37,6 @@ import org.outboxconnect.testing.RequiredTool;
 @Tag("soak")
 @RequiredTool({"prometheus", "prometheus-alertmanager"})
 @Timeout(1_200)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class AlertTimesIT {
 
   private static final String TOO_OLD = "oldest_unpublished_too_old";

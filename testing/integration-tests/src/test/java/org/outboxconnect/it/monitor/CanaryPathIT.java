@@ -10,8 +10,6 @@ import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -26,7 +24,6 @@ import org.slf4j.Logger;
 
 /** The canary's whole way: the monitor's connection, the WAL, the packaged connector, Kafka. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class CanaryPathIT {
 
   private static final String ARRIVED = "outbox_canary_arrived_seconds{";

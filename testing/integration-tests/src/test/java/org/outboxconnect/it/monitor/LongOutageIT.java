@@ -16,8 +16,6 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.it.cdc.CdcPipeline;
@@ -32,7 +30,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * interval; {@code -Doutage.minutes} changes the duration.
  */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class LongOutageIT {
 
   private static final Duration OUTAGE = Duration.ofMinutes(Long.getLong("outage.minutes", 2));

@@ -18,8 +18,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,7 +31,6 @@ import org.outboxconnect.stack.process.WorkFolder;
  * minute by default. {@code -Dcost.minutes} says for how long; ten by default.
  */
 @Tag("soak")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MonitorCostIT {
 
   private static final int SERVERS = 3;

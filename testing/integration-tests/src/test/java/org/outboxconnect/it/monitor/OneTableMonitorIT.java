@@ -24,8 +24,6 @@ import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -56,7 +54,6 @@ import org.outboxconnect.testing.RequiredTool;
 @RequiredTool("prometheus")
 @Timeout(420)
 @TestMethodOrder(OrderAnnotation.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OneTableMonitorIT {
 
   private static final String DATABASE = "shop";

@@ -16,8 +16,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,7 +28,6 @@ import org.outboxconnect.stack.process.Wait;
  * measures the times with the defaults.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class StalledOutboxIT {
 
   private static final String TOO_OLD = "oldest_unpublished_too_old";

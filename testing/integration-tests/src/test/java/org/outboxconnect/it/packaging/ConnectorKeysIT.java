@@ -13,8 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The packaged connector files against the ConfigDefs of Connect, connector, SMTs and predicate.
  * Debezium checks its enumerations elsewhere: the tests that run the connectors cover those.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @Tag("extended")
 class ConnectorKeysIT {
 

@@ -14,8 +14,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +26,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Installs the slim archive on a worker that already runs five Debezium connectors. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @RequiredTool("tar")
 class NeighboursIT {
 

@@ -12,8 +12,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,7 +29,6 @@ import org.outboxconnect.stack.process.Wait;
 /** Applications write and relay with the default timers. It prints each recovery's time. */
 @Tag("extended")
 @Timeout(900)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class EmbeddedFaultsIT {
 
   private final Map<String, ChildProcess> services = new TreeMap<>();

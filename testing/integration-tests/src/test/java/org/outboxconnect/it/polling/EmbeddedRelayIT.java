@@ -21,8 +21,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,7 +42,6 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** What the embedded host adds to the contract: connections, producer settings and balancing. */
 @Tag("extended")
 @SuppressWarnings("try")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class EmbeddedRelayIT {
 
   @RegisterExtension static final CdcPipeline PIPELINE = new CdcPipeline();

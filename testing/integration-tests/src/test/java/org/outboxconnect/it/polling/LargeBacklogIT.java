@@ -7,8 +7,6 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,7 +20,6 @@ import org.outboxconnect.stack.process.Wait;
  */
 @Tag("soak")
 @Timeout(3600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class LargeBacklogIT {
 
   private static final int EVENTS = 10_000_000;

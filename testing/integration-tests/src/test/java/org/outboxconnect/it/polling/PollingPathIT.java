@@ -11,8 +11,6 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +23,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** The packaged file of the polling relay, end to end. */
 @TestMethodOrder(MethodOrderer.MethodName.class)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PollingPathIT {
 
   private static final String FILE = "outbox-polling.json";

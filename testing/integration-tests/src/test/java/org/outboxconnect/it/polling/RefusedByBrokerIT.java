@@ -9,8 +9,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +18,6 @@ import org.outboxconnect.stack.process.Wait;
 
 /** A real broker refuses a record for good, and a real worker tells the polling relay. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RefusedByBrokerIT {
 
   private static final String TOPIC = "Order.events";

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,7 +14,6 @@ import org.outboxconnect.testing.RequiredTool;
 
 /** Builds the release, unless {@code -Drelease.built=true} says that target/dist is current. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ReleaseIT {
 
   private static final String VERSION = System.getProperty("outbox.version");

@@ -25,8 +25,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,7 +55,6 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 
 /** What the writer, the inbox, the consumer and the migrations must do on every SQL database. */
 @Timeout(180)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"}) // relays and consumers work in the background
 abstract class AnySqlDatabaseIT {
 

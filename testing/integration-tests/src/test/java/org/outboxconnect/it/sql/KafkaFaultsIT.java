@@ -15,8 +15,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,7 +33,6 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 /** Embedded relays whose link to Kafka, or one of whose partitions, fails. */
 @Tag("extended")
 @Timeout(240)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"}) // relays work in the background
 class KafkaFaultsIT {
 

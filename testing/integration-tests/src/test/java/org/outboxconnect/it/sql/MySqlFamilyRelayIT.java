@@ -16,8 +16,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +40,6 @@ import org.outboxconnect.storeadmin.Finding;
 
 /** The relay on MySQL and MariaDB: late commits, proxies, switchovers and locks. */
 @Timeout(180)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"}) // relays work in the background
 abstract class MySqlFamilyRelayIT {
 

@@ -22,8 +22,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,7 +48,6 @@ import org.outboxconnect.testing.RequiredTool;
 @Tag("soak")
 @RequiredTool("mysqld")
 @Timeout(3600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class MySqlSoakIT {
 
   private static final int ACCOUNTS = 50;

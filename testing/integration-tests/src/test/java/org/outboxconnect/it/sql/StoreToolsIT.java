@@ -10,8 +10,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,7 +28,6 @@ import org.outboxconnect.testing.RequiredTool;
 /** The packaged outboxctl and monitor, with the driver in their folder lib. */
 @Tag("extended")
 @Timeout(600)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @SuppressWarnings({"try", "UnusedVariable"})
 class StoreToolsIT {
 

@@ -23,8 +23,6 @@ import org.apache.kafka.common.serialization.Deserializer;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.InboxMessage;
@@ -43,7 +41,6 @@ import org.springframework.web.client.RestClient;
 
 /** Failures are classified by where they happen. With one attempt, a wrong class dead-letters. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ListenerFailuresIT {
 
   private static final ConditionFactory WAIT = await().atMost(Duration.ofSeconds(90));

@@ -12,8 +12,6 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.InboxMessage;
@@ -25,7 +23,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** The property {@code outbox.listener.parallel-keys}. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class ParallelListenerIT {
 
   private static final ConditionFactory WAIT = await().atMost(Duration.ofSeconds(90));

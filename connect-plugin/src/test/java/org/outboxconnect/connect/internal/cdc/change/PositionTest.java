@@ -7,14 +7,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Changes that share an LSN. ResumeIT covers the offsets of the bundled Debezium. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PositionTest {
 
   @ParameterizedTest

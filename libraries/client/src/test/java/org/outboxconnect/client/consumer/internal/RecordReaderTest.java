@@ -7,8 +7,6 @@ import java.util.Map;
 import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.internals.RecordHeaders;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.Inbox;
 import org.outboxconnect.client.consumer.IdentifyBy;
@@ -16,7 +14,6 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.internal.RecordIds;
 
 /** What is read of a record, and what makes it unreadable. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RecordReaderTest {
 
   private static final String ID = "0198f1c7-9a3e-7b60-8a52-3f0d2c4b5a69";

@@ -9,12 +9,9 @@ import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.InboxListener;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class SafeListenerTest {
 
   // Held here: the log manager would let it go.

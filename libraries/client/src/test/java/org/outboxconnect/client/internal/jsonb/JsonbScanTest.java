@@ -4,15 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Random;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.client.internal.event.EventFault;
 
 /** The quick way against the slow one, which is compared with PostgreSQL elsewhere. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class JsonbScanTest {
 
   private static final long SEED = 20_261_130;

@@ -6,14 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of a tracestate at and beyond its limits; TraceHeadersTest has its grammar. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class TracestateTest {
 
   private static final Tracestate INVALID = new Tracestate("", false, 0);

@@ -24,8 +24,6 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -59,7 +57,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** The relay connects as the producer did, and delivers what a direct send would have at exit. */
 @Tag("extended")
 @SoakOnBoot3
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @ExtendWith(OutputCaptureExtension.class)
 @SuppressWarnings({"unchecked", "FutureReturnValueIgnored"})
 class RelayConnectionIT {

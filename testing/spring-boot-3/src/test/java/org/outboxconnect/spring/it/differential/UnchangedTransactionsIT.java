@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +32,6 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
  * same, except for the list in {@link #intended}, which the Spring Boot guide states.
  */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class UnchangedTransactionsIT {
 
   private static final String SCENARIOS =

@@ -24,8 +24,6 @@ import org.apache.kafka.common.errors.SerializationException;
 import org.assertj.core.api.SoftAssertions;
 import org.hibernate.SessionFactory;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -59,7 +57,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Each test runs the same application without the starter, and with its topic listed. */
 @Tag("extended")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 @ExtendWith(OutputCaptureExtension.class)
 class SendsInTransactionsIT {
   private static final List<Sender> POSTGRES = new ArrayList<>();

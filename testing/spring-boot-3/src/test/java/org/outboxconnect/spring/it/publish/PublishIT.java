@@ -21,8 +21,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,7 +44,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** JPA, and a pool that hands out connections with auto-commit off, which hides most mistakes. */
 @Tag("ci")
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class PublishIT {
 
   @Configuration(proxyBeanMethods = false)

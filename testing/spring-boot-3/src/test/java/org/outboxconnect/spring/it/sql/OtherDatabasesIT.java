@@ -21,8 +21,6 @@ import javax.sql.DataSource;
 import org.hibernate.Session;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,7 +46,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** A JPA application with the starter's defaults, on databases other than PostgreSQL. */
 @Tag("extended")
 @Timeout(300)
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class OtherDatabasesIT {
 
   @AutoClose("shutdownNow")

@@ -2,12 +2,9 @@ package org.outboxconnect.client.consumer.internal.polling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity;
 
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class BookmarkTest {
 
   private final Bookmark bookmark = new Bookmark(new TopicIdentity("east", "first"), 42);

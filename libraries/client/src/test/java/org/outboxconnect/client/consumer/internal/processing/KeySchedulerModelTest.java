@@ -3,14 +3,11 @@ package org.outboxconnect.client.consumer.internal.processing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Repeat one seed with {@code -Dsimulation.first=SEED -Dsimulation.seeds=1}. */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class KeySchedulerModelTest {
 
   private static final long FIRST = Long.getLong("simulation.first", 0);

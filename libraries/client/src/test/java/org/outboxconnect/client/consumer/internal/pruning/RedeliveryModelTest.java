@@ -11,8 +11,6 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.DisplayNameGeneration;
-import org.junit.jupiter.api.DisplayNameGenerator.ReplaceUnderscores;
 import org.junit.jupiter.api.Test;
 import org.outboxconnect.client.consumer.InboxPruner;
 import org.outboxconnect.client.consumer.InboxSource;
@@ -24,7 +22,6 @@ import org.outboxconnect.client.consumer.internal.pruning.LogModel.Entry;
  * The rules of {@link InboxPruner} against a model of a log and of a consumer that is late, crashes
  * and gets repeats: 500 of them, by seed. A tick of the model is a millisecond.
  */
-@DisplayNameGeneration(ReplaceUnderscores.class)
 class RedeliveryModelTest {
 
   private static final int SEEDS = 500;
