@@ -14,7 +14,7 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /** The fallback rows of a {@link MemoryServer}. */
 final class MemoryFallbackStore implements FallbackStore {

@@ -3,7 +3,7 @@ package org.outboxconnect.simulation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /** Writes the messages of pgoutput, so that the simulation includes the real decoder. */
 final class Wire {

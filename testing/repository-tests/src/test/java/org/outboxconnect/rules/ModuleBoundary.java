@@ -78,6 +78,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               POSTGRESQL_STORE,
               STORE_ADMIN,
               STORE_SPI,
+              "org.outboxconnect.internal.standby",
               "org.postgresql..",
               "com.zaxxer.hikari",
               "javax.net",
@@ -198,7 +199,6 @@ record ModuleBoundary(String module, String own, List<String> known) {
                           "javax.net", // it closes the sockets of a Debezium that cannot stop
                           "org.outboxconnect.smt",
                           "org.outboxconnect.smt.internal.row", // the task applies the rules
-                          "org.outboxconnect.internal.standby",
                           "org.outboxconnect.smt.internal.plugin",
                           "org.outboxconnect.smt.internal.message",
                           "org.outboxconnect.smt.internal.wal",

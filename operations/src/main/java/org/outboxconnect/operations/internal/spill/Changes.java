@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Selects the pgoutput messages that may be events, using the connector's own {@link

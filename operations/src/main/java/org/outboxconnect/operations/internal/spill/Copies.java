@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.outboxconnect.operations.internal.cli.Json;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Stores and deletes the safety copies of a slot's events. An outbox schema before V21 has none.

@@ -6,7 +6,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Optional;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.internal.standby.Standbys;
+import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /** Waits for the standbys, without a lock and with a deadline. */
 final class Replication {

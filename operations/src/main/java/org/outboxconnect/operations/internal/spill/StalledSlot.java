@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Times;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.postgresql.PGConnection;
 import org.postgresql.replication.PGReplicationStream;
 

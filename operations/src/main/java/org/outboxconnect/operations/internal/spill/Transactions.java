@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Turns the messages of pgoutput into committed transactions.

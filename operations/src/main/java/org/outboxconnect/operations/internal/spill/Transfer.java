@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.spill.Transactions.Identity;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Moves the events of a slot to {@code outbox_held}, in one pass. Each chunk of whole transactions

@@ -16,8 +16,8 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.contract.internal.postgresql.SessionSettings;
-import org.outboxconnect.internal.standby.Standbys;
 import org.outboxconnect.postgresql.internal.Jdbc;
+import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
  * The connector's own connection, in autocommit. It never reconnects, so everything that is read

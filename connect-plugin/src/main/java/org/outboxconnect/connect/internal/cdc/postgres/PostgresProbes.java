@@ -19,7 +19,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.store.SlotStore;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
-import org.outboxconnect.internal.standby.Standbys;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /** The slot in {@code pg_replication_slots}, and the functions that record what it has done. */
 final class PostgresSlotStore implements SlotStore {

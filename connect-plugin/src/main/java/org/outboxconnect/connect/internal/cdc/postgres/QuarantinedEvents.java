@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
-import org.outboxconnect.internal.standby.Standbys;
+import org.outboxconnect.postgresql.internal.replication.Standbys;
 import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

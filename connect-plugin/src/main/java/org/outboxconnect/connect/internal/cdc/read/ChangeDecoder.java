@@ -16,7 +16,7 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 import org.outboxconnect.connect.internal.cdc.config.DirectSettings;
 import org.outboxconnect.connect.internal.cdc.store.Catalog;
 import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /** Turns the inserts and logical decoding messages of pgoutput into change events. */
 public final class ChangeDecoder {

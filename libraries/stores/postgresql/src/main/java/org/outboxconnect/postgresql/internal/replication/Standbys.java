@@ -1,4 +1,4 @@
-package org.outboxconnect.internal.standby;
+package org.outboxconnect.postgresql.internal.replication;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.contract.internal.Queries;
-import org.outboxconnect.contract.internal.postgresql.PgOutput;
+import org.outboxconnect.internal.standby.SynchronousStandbys;
 
 /**
  * Checks how far the standbys that can take a slot over have received the WAL. If an event was

@@ -1,4 +1,4 @@
-package org.outboxconnect.contract.internal.postgresql;
+package org.outboxconnect.postgresql.internal.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
 /**
  * Parses the messages of pgoutput, protocol version 1, for the connector and for {@code outboxctl
