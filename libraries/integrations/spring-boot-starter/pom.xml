@@ -54,6 +54,10 @@
     </dependency>
     <dependency>
       <groupId>org.outboxconnect</groupId>
+      <artifactId>outbox-diagnosis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.outboxconnect</groupId>
       <artifactId>outbox-relay-postgresql</artifactId>
     </dependency>
     <dependency>

@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.config.ConnectClusterConfig;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
+import org.outboxconnect.monitor.config.ConnectClusterConfig.Login;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
+import org.outboxconnect.monitor.internal.connect.RestClient;
+import org.outboxconnect.monitor.internal.connect.TimeLeft;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
@@ -89,7 +92,12 @@ final class ClusterWatch implements AutoCloseable {
   }
 
   ClusterWatch(ConnectClusterConfig config, HttpClient http, Duration maxAge, InstantSource clock) {
-    RestClient rest = new RestClient(http, config.urls(), config.login());
+    Login login = config.login();
+    RestClient rest =
+        new RestClient(
+            http,
+            config.urls(),
+            login == null ? null : () -> login.user() + ":" + login.password().get());
     Restart restart = config.restart();
     this.config = config;
     this.maxAge = maxAge;

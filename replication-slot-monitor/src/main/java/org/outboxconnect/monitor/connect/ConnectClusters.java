@@ -9,6 +9,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.monitor.config.ConnectClusterConfig;
+import org.outboxconnect.monitor.internal.connect.RestClient;
 import org.outboxconnect.monitor.status.ConnectorStatus;
 import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
@@ -59,12 +60,7 @@ public final class ConnectClusters implements AutoCloseable {
   }
 
   static HttpClient http(ExecutorService threads) {
-    return HttpClient.newBuilder()
-        .version(HttpClient.Version.HTTP_1_1)
-        .followRedirects(HttpClient.Redirect.NEVER)
-        .connectTimeout(CONNECT)
-        .executor(threads)
-        .build();
+    return RestClient.http(CONNECT).executor(threads).build();
   }
 
   /** Returns the connectors of a configured server. */

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.internal.connect.RestClient;
+import org.outboxconnect.monitor.internal.connect.TimeLeft;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.monitor.sample.Lsn;

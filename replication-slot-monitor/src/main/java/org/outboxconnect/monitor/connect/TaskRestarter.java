@@ -9,6 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
+import org.outboxconnect.monitor.internal.connect.RestClient;
+import org.outboxconnect.monitor.internal.connect.TimeLeft;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.monitor.sample.Reading;

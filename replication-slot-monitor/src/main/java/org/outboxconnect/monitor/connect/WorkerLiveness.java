@@ -7,6 +7,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.outboxconnect.monitor.internal.connect.RestClient;
+import org.outboxconnect.monitor.internal.connect.TimeLeft;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
 

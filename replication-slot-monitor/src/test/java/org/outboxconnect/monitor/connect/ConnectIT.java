@@ -34,6 +34,7 @@ import org.outboxconnect.monitor.config.MonitorConfig;
 import org.outboxconnect.monitor.config.ServerConfig;
 import org.outboxconnect.monitor.config.SlotSelection;
 import org.outboxconnect.monitor.forecast.Limits;
+import org.outboxconnect.monitor.internal.connect.RestClient;
 import org.outboxconnect.monitor.run.Monitor;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.OtherDigits;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
+import org.outboxconnect.monitor.internal.connect.RestClient;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.ConnectSample.Task;
 import org.outboxconnect.monitor.sample.Lsn;

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.outboxconnect.monitor.config.ConnectClusterConfig.Login;
+import org.outboxconnect.monitor.internal.connect.RestClient;
+import org.outboxconnect.monitor.internal.connect.TimeLeft;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.thread.SmallThreads;
@@ -87,8 +88,7 @@ class RestClientTest {
     worker.answer("/a", 302, other.url() + "/a");
     other.answer("/a", 200, "well");
     RestClient client =
-        new RestClient(
-            ConnectClusters.http(threads), List.of(worker.url()), new Login("u", () -> "p"));
+        new RestClient(ConnectClusters.http(threads), List.of(worker.url()), () -> "u:p");
     assertThat(client.get("/a", generous()).whyUnknown()).contains(Reason.FAILED);
     assertThat(worker.credentials()).containsExactly("Basic dTpw");
     assertThat(other.requests()).isEmpty();
@@ -100,7 +100,7 @@ class RestClientTest {
     worker.answer("/a", 200, "well");
     RestClient client =
         new RestClient(
-            ConnectClusters.http(threads), List.of(worker.url()), new Login("u", password::get));
+            ConnectClusters.http(threads), List.of(worker.url()), () -> "u:" + password.get());
     client.get("/a", generous());
     password.set("q");
     client.get("/a", generous());
@@ -140,8 +140,7 @@ class RestClientTest {
   @Test
   void should_ask_a_worker_for_its_health_without_the_password() throws IOException {
     RestClient client =
-        new RestClient(
-            ConnectClusters.http(threads), List.of(worker.url()), new Login("u", () -> "p"));
+        new RestClient(ConnectClusters.http(threads), List.of(worker.url()), () -> "u:p");
     assertThat(client.answers(worker.answer("/health", 200, "").id(), generous())).isTrue();
     assertThat(client.answers(worker.answer("/health", 401, "").id(), generous())).isTrue();
     assertThat(client.answers(worker.answer("/health", 503, "").id(), generous())).isFalse();

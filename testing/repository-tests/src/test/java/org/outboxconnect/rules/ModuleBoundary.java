@@ -144,6 +144,7 @@ record ModuleBoundary(String module, String own, List<String> known) {
               "org.outboxconnect.spring..",
               "org.outboxconnect.client..",
               "org.outboxconnect.micrometer..",
+              "org.outboxconnect.monitor..",
               "org.outboxconnect.mongodb",
               "com.mongodb..",
               "org.outboxconnect.relay",

@@ -125,7 +125,7 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
             .build();
     OutboxEvent waiting = received.event("b");
     store.write(List.of(retried, discarded, waiting));
-    assertThat(run(1, "status").text).contains("No relay is polling it");
+    assertThat(run(1, "status").text).contains("no relay is polling the outbox");
     assertThat(run(1, "doctor").text).contains("no-relay").doesNotContain("is outdated");
 
     try (OutboxRelay relay =
@@ -136,7 +136,9 @@ abstract class AnyStoreOutboxctlIT<S extends OperatedStore> {
       Wait.require("two parked events", TestStore.PATIENCE, () -> status().parked() == 2);
       assertThat(run(1, "status --max-delay 0s").text)
           .contains(
-              "one (64 of 64 buckets)", "2 event(s) are parked", "resolve the parked events first");
+              "one (64 of 64 buckets)",
+              "2 events parked in all",
+              "First retry or discard the parked events");
       assertParkedRuleHasBothNames();
       assertThat(run(0, "parked list", onCallUrl()).text)
           .contains(retried.id().toString(), discarded.id().toString(), "record-size");

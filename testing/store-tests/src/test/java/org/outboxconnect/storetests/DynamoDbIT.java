@@ -248,7 +248,7 @@ class DynamoDbIT extends DocumentStoreIT<DynamoDbTestStore> {
           cache.resolve("86f7e437faa5a7fce15d1ddcb9eaeaea377667b8.json"),
           """
       {"accessToken": "dummy", "expiresAt": "2100-01-01T00:00:00Z"}""");
-      assertThat(tools.outboxctl(1, "status", environment)).contains("No relay is polling");
+      assertThat(tools.outboxctl(1, "status", environment)).contains("no relay is polling");
     } finally {
       portal.stop(0);
     }

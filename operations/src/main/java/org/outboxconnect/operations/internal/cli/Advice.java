@@ -32,13 +32,13 @@ final class Advice {
     this.root = root;
   }
 
-  String complete(String text) {
+  String complete(String text, @Nullable String schema) {
     return COMMAND
         .matcher(text)
         .replaceAll(
             command -> {
               StringBuilder completed = new StringBuilder(command.group(1));
-              options()
+              options(schema)
                   .forEach(
                       (option, value) -> {
                         if (!command.group(3).matches("(?s)(?: --[^,;]*)? " + option + " .*")) {
@@ -53,7 +53,7 @@ final class Advice {
             });
   }
 
-  private Map<String, String> options() {
+  private Map<String, String> options(@Nullable String schema) {
     Map<String, String> options = new LinkedHashMap<>();
     try {
       if (root.url != null) {
@@ -67,13 +67,14 @@ final class Advice {
     } catch (IllegalArgumentException | CommandException invalid) {
       return Map.of(); // the command reports that itself
     }
-    options.compute(
-        "--schema",
-        (option, old) ->
-            (root.schema != null || database == null) ? root.schema : database.schemaOffPath());
+    options.compute("--schema", (option, old) -> schema != null ? schema : schemaOfRun());
     options.compute("--connector", (option, old) -> root.connector);
     options.compute("--bootstrap-server", (option, old) -> root.bootstrapServer);
     options.compute("--command-config", (option, old) -> root.commandConfig);
     return options;
+  }
+
+  private @Nullable String schemaOfRun() {
+    return (root.schema != null || database == null) ? root.schema : database.schemaOffPath();
   }
 }

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
@@ -38,7 +39,12 @@ public final class Output {
 
   /** Adds the addresses of this run to the outboxctl commands in a text. */
   public String advice(String text) {
-    return advice.complete(text);
+    return advice.complete(text, null);
+  }
+
+  /** The same for a text about one of several installations, whose schema the commands name. */
+  public String advice(String text, @Nullable String schema) {
+    return advice.complete(text, schema);
   }
 
   /** Whether the output is JSON. */

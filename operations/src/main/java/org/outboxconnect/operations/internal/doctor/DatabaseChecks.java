@@ -9,6 +9,7 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
@@ -81,6 +82,8 @@ final class DatabaseChecks {
       List<String> tables = outboxes.stream().map(Outbox::table).toList();
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
+      report.ifPermitted(
+          "The write functions", () -> new WriterChecks(database, report).run(tables));
     }
     String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {
@@ -122,6 +125,7 @@ final class DatabaseChecks {
         outboxes.stream().filter(Outbox::needsSlot).flatMap(each -> each.slots().stream()).toList();
     if (!slots.isEmpty()) {
       ServerRisks.of(database, slots).forEach(report::add);
+      report.omitTrends();
     }
     if (database.qualify("outbox_spills") != null) {
       report.ifPermitted("The schedule of outboxctl spill", () -> spills(outboxes));
@@ -152,7 +156,7 @@ final class DatabaseChecks {
       }
     }
     for (Finding found : List.copyOf(findings)) {
-      if (found.rule().equals(StandbySlots.BLOCKS_COMMITS) && !report.isProduction) {
+      if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
         // Without --production, report it only as advice, so that the exit code stays as in earlier
         // releases.
         findings.remove(found);
@@ -194,9 +198,7 @@ final class DatabaseChecks {
           }
         });
     if (!oneTable.isEmpty()) {
-      report.unchecked(
-          "Trends, such as a connector that makes no progress",
-          "only the monitor has their history.");
+      report.omitTrends();
     }
   }
 

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
@@ -14,7 +15,6 @@ import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
-import org.outboxconnect.operations.internal.server.Rules;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -77,7 +77,9 @@ public final class DoctorCommand extends Subcommand {
                     found ->
                         report.add(
                             found.isError(),
-                            found.rule().equals(Rules.PARKED) ? Report.EVENTS_PARKED : found.rule(),
+                            found.rule().equals(FindingKind.EVENTS_PARKED.rule())
+                                ? Report.EVENTS_PARKED
+                                : found.rule(),
                             found.subject(),
                             found.problem(),
                             found.impact(),

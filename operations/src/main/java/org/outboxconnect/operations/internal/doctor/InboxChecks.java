@@ -9,9 +9,9 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
+import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.operations.internal.server.InboxOptions;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.operations.internal.server.Rules;
 import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
@@ -37,7 +37,7 @@ final class InboxChecks {
       return;
     }
     try {
-      inbox.backlogs().forEach(backlog -> report.add(Rules.of(backlog)));
+      inbox.backlogs().forEach(backlog -> report.add(Failing.of(backlog)));
     } catch (StoreAdminException e) {
       if (e.kind() != StoreAdminException.Kind.REFUSED) {
         throw e;

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.config.Finding;
 import org.outboxconnect.operations.config.Severity;
 import org.outboxconnect.operations.internal.cli.CommandException;
@@ -17,7 +18,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Failures;
 import org.outboxconnect.operations.internal.cli.Output;
-import org.outboxconnect.operations.internal.server.Rules;
+import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /** Collects the findings, and what could not be checked. */
@@ -43,11 +44,17 @@ final class Report {
       String fix,
       List<String> aliases) {}
 
-  /** The name of {@link Rules#PARKED} that was released for the stores other than PostgreSQL. */
+  /**
+   * The name of the rule for parked events that was released for the stores other than PostgreSQL.
+   */
   static final String EVENTS_PARKED = "events-parked";
 
   private static final Map<String, List<String>> ALIASES =
-      Map.of(Rules.PARKED, List.of(EVENTS_PARKED), EVENTS_PARKED, List.of(Rules.PARKED));
+      Map.of(
+          FindingKind.EVENTS_PARKED.rule(),
+          List.of(EVENTS_PARKED),
+          EVENTS_PARKED,
+          List.of(FindingKind.EVENTS_PARKED.rule()));
 
   /**
    * Whether {@code --production} is given, so that the setup must not only work but also be the
@@ -62,6 +69,7 @@ final class Report {
   private final Set<String> failed = new LinkedHashSet<>();
   private final Map<String, String> ruleOfAdvice = new LinkedHashMap<>();
   private ExitCode failure = ExitCode.OK;
+  private boolean hasTrends;
 
   Report(Context context, boolean isProduction) {
     this.isProduction = isProduction;
@@ -128,7 +136,9 @@ final class Report {
             each ->
                 new org.outboxconnect.storeadmin.Finding(
                     each.severity().equals("error"),
-                    each.rule().equals(EVENTS_PARKED) ? Rules.PARKED : each.rule(),
+                    each.rule().equals(EVENTS_PARKED)
+                        ? FindingKind.EVENTS_PARKED.rule()
+                        : each.rule(),
                     each.subject(),
                     each.problem(),
                     each.impact(),
@@ -147,6 +157,14 @@ final class Report {
 
   void unchecked(String what, String why) {
     unchecked.add(what + ": " + output.advice(why));
+  }
+
+  /**
+   * Notes that the rules about trends were not checked. They are not among the other unchecked
+   * things, because no option or privilege lets this command check them.
+   */
+  void omitTrends() {
+    hasTrends = true;
   }
 
   /** Checks one server, if it is given. Returns whether that succeeded. */
@@ -204,6 +222,7 @@ final class Report {
     ruleOfAdvice.keySet().forEach(output::warning);
     output.field("findings", shown);
     output.field("unchecked", Stream.concat(failed.stream(), unchecked.stream()).toList());
+    output.field("unchecked_trends", hasTrends);
     if (!output.isJson()) {
       for (Diagnosis found : shown) {
         output.message(
@@ -215,6 +234,9 @@ final class Report {
         output.message("  Fix:     " + found.fix());
       }
       unchecked.forEach(line -> output.message("Not checked. " + line));
+      if (hasTrends) {
+        output.message("Not checked. " + MonitorView.TRENDS);
+      }
     }
     conclude(shown.size());
     return failure != ExitCode.OK || shown.isEmpty() ? failure : ExitCode.FINDINGS;

@@ -3,7 +3,7 @@ package org.outboxconnect.operations.internal.doctor;
 import java.util.List;
 import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.operations.internal.server.Rules;
+import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreAdmin;
@@ -32,7 +32,7 @@ final class StoreChecks {
               "Services cannot write or consume events",
               "check --url, or run `outboxctl install`. If you use the one-table setup, check that it has its publication and a slot of the same name; see docs/guides/one-table.md"));
     }
-    outboxes.forEach(name -> Rules.of(name, store.outbox(name).status(), null).forEach(findings));
+    outboxes.forEach(name -> Failing.of(name, store.outbox(name).status(), null).forEach(findings));
   }
 
   /**

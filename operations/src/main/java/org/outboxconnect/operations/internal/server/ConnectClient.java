@@ -1,19 +1,11 @@
 package org.outboxconnect.operations.internal.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,12 +14,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
+import org.outboxconnect.monitor.internal.connect.RestClient;
+import org.outboxconnect.monitor.internal.connect.TimeLeft;
+import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
 /**
- * A client for the REST API of Kafka Connect. It follows no redirects, which could leak the
- * password.
+ * The requests of the commands to Kafka Connect, which {@link RestClient} sends. It parses the
+ * responses, waits for a rebalance, and turns a failure into an error with a hint.
  */
 public final class ConnectClient {
 
@@ -42,7 +37,7 @@ public final class ConnectClient {
 
   private static final Duration QUICK_TIMEOUT = Duration.ofSeconds(10);
 
-  private @Nullable HttpClient http;
+  private @Nullable RestClient rest;
   private final String base;
   private final @Nullable String login;
 
@@ -140,52 +135,50 @@ public final class ConnectClient {
 
   /** Sends a request, and retries it during a rebalance. */
   public Response send(String method, String path, @Nullable Object body) {
-    try {
-      if (http == null) {
-        http =
-            HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(QUICK_TIMEOUT)
-                .build();
+    for (int attempt = 1; ; attempt++) {
+      Response response = read(exchange(method, path, body));
+      if (!isRebalancing(response) || attempt == REBALANCE_RETRIES) {
+        return response;
       }
-      HttpRequest request = request(method, path, body);
-      for (int attempt = 1; ; attempt++) {
-        Response response = read(http.send(request, BodyHandlers.ofString(UTF_8)));
-        String message = response.body().path("message").asText();
-        // Some resources report an expected rebalance with status 500.
-        boolean isRebalancing =
-            response.status() == 409
-                ? !message.contains("already exists")
-                : response.status() == 500 && message.contains("a rebalance is expected");
-        if (!isRebalancing || attempt == REBALANCE_RETRIES) {
-          return response;
-        }
+      try {
         Thread.sleep(1000);
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+        throw unreachable("interrupted");
       }
-    } catch (IOException failure) {
-      throw unreachable(failure.getMessage() == null ? "no connection" : failure.getMessage());
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw unreachable("interrupted");
     }
   }
 
-  private HttpRequest request(String method, String path, @Nullable Object body)
-      throws IOException {
-    String json = body == null ? "" : Json.MAPPER.writeValueAsString(body);
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(base + path))
-            .timeout(QUICK.matcher(path).matches() ? QUICK_TIMEOUT : TIMEOUT)
-            .header("Content-Type", "application/json")
-            .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(json));
-    if (login != null) {
-      request.header(
-          "Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
-    }
-    return request.build();
+  /** Whether a rebalance has prevented the request. Some resources report that with status 500. */
+  private static boolean isRebalancing(Response response) {
+    String message = response.body().path("message").asText();
+    return response.status() == 409
+        ? !message.contains("already exists")
+        : response.status() == 500 && message.contains("a rebalance is expected");
   }
 
-  private Response read(HttpResponse<String> response) {
+  private HttpResponse<byte[]> exchange(String method, String path, @Nullable Object body) {
+    if (rest == null) { // an HttpClient starts a thread at once
+      String given = login;
+      rest =
+          new RestClient(
+              RestClient.http(QUICK_TIMEOUT).build(),
+              List.of(URI.create(base)),
+              given == null ? null : () -> given);
+    }
+    Reading<HttpResponse<byte[]>> response =
+        rest.exchange(
+            method,
+            path,
+            body == null ? null : Json.MAPPER.valueToTree(body).toString(),
+            TimeLeft.of(QUICK.matcher(path).matches() ? QUICK_TIMEOUT : TIMEOUT));
+    if (response instanceof Reading.Unknown<?> failure) {
+      throw unreachable(failure.detail());
+    }
+    return response.value().orElseThrow();
+  }
+
+  private Response read(HttpResponse<byte[]> response) {
     int status = response.statusCode();
     if (status == 401 || status == 403) {
       throw unreachable("the login was rejected");
@@ -195,7 +188,7 @@ public final class ConnectClient {
         return new Response(status, Json.MAPPER.readTree(response.body()));
       }
       throw unreachable("it redirects to another URL");
-    } catch (JsonProcessingException notJson) {
+    } catch (IOException notJson) {
       throw unreachable("the response (HTTP %d) is not JSON".formatted(status));
     }
   }

@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import org.outboxconnect.monitor.internal.Checkup;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.Reading;
+import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.watch.ServerAccess;
@@ -20,6 +21,10 @@ import org.outboxconnect.storeadmin.StoreUrl;
  * so that they name the condition for which the monitor has raised an alert.
  */
 public final class MonitorView {
+
+  /** What the commands say about the rules that need a history. */
+  public static final String TRENDS =
+      "Trends, such as a slot that is filling up: only the monitor has their history.";
 
   private final Reading<Checkup> checkup;
 
@@ -126,12 +131,21 @@ public final class MonitorView {
   }
 
   private static Finding convert(org.outboxconnect.monitor.status.Finding found, String table) {
-    return new Finding(
+    return render(
         found.severity() == Severity.CRITICAL,
-        found.kind().rule(),
         table,
+        found.diagnosis(),
+        "The monitor raises " + found.kind().alertName());
+  }
+
+  /** Puts a diagnosis into the form in which the commands print findings. */
+  static Finding render(boolean isError, String subject, Diagnosis found, String impact) {
+    return new Finding(
+        isError,
+        found.kind().rule(),
+        subject,
         found.cause(),
-        "The monitor raises " + found.kind().alertName(),
+        impact,
         "%s (%s)".formatted(String.join(". ", found.actions()), found.kind().runbook()));
   }
 }

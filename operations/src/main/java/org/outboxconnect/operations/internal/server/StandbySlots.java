@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
@@ -19,8 +20,7 @@ import org.outboxconnect.storeadmin.Finding;
  */
 public final class StandbySlots {
 
-  /** The rule for a missing synchronous standby. */
-  public static final String BLOCKS_COMMITS = "standby-blocks-commits";
+  private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
    * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL
@@ -85,7 +85,7 @@ public final class StandbySlots {
    * commits. A finding about a delay then names that standby as the thing to repair first.
    */
   public List<Finding> explain(List<Finding> others) throws SQLException {
-    boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(Rules.DELAYED));
+    boolean isDelayed = others.stream().anyMatch(found -> found.rule().equals(DELAYED));
     List<Finding> findings = new ArrayList<>(blockedCommits());
     for (Watched each : watch(CONFIRMATION, StandbySlots::isBehind)) {
       if (each.last.fault != null) {
@@ -100,10 +100,9 @@ public final class StandbySlots {
     String fix = "first repair or remove the standby that it waits for";
     for (Finding found : others) {
       findings.add(
-          !isHeld || !found.rule().equals(Rules.DELAYED)
+          !isHeld || !found.rule().equals(DELAYED)
               ? found
-              : new Finding(
-                  true, Rules.DELAYED, found.subject(), found.problem(), found.impact(), fix));
+              : new Finding(true, DELAYED, found.subject(), found.problem(), found.impact(), fix));
     }
     return findings;
   }
@@ -113,21 +112,17 @@ public final class StandbySlots {
    * example, a promoted standby can have inherited the list that names itself.
    */
   private List<Finding> blockedCommits() throws SQLException {
-    String names = database.text(SynchronousStandbys.AWAITED_QUERY);
-    if (names == null
-        || !new SynchronousStandbys(names)
-            .lacksStandbys(
-                database.query(SynchronousStandbys.CONNECTED_QUERY, row -> row.getString(1)))) {
-      return List.of();
-    }
-    return List.of(
-        new Finding(
-            true,
-            BLOCKS_COMMITS,
-            outbox.table(),
-            new SynchronousStandbys(names).lack(),
-            SynchronousStandbys.BLOCKED_IMPACT,
-            SynchronousStandbys.BLOCKED_FIX));
+    return SynchronousStandbys.lacking(database.connection()).stream()
+        .map(
+            standbys ->
+                new Finding(
+                    true,
+                    FindingKind.STANDBY_BLOCKS_COMMITS.rule(),
+                    outbox.table(),
+                    standbys.lack(),
+                    SynchronousStandbys.BLOCKED_IMPACT,
+                    SynchronousStandbys.BLOCKED_FIX))
+        .toList();
   }
 
   private static boolean isBehind(Watched entry) {

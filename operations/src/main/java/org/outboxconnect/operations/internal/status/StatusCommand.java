@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.OutboxSample;
+import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
@@ -124,7 +125,7 @@ public final class StatusCommand extends Subcommand {
     for (String home : homes.size() < 2 ? List.<String>of() : homes) {
       if (database.holds(MAY_READ, home)) {
         database.prefer(home);
-        report.schemaOption = " --schema " + TerminalText.shellWord(home);
+        report.schema = home;
         report.addOutboxes(
             selected.all(store), limit, outbox -> inspect(context, outbox), standbys);
       } else {
@@ -232,7 +233,7 @@ public final class StatusCommand extends Subcommand {
         report.advise(
             new Finding(
                 true,
-                "connector-not-running",
+                FindingKind.CONNECTOR_STOPPED.rule(),
                 MonitorView.name(outbox),
                 "Connector %s is %s".formatted(each.name(), each.state()),
                 "Events wait",

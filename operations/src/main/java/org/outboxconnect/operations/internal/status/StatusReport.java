@@ -6,15 +6,14 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
+import org.outboxconnect.operations.internal.server.Failing;
 import org.outboxconnect.operations.internal.server.MonitorView;
-import org.outboxconnect.operations.internal.server.Rules;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
@@ -23,18 +22,21 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 /** The rows and findings that {@code status} prints for any database. */
 final class StatusReport {
 
-  /**
-   * The {@code --schema} option that is appended to the commands in hints; empty if none is needed.
-   */
-  String schemaOption = "";
+  private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
-  private final List<String> findings = new ArrayList<>();
+  /** The schema that the commands in further hints must name; null if they need none. */
+  @Nullable String schema;
+
+  private final List<Note> findings = new ArrayList<>();
   private final List<Finding> reported = new ArrayList<>();
   private final List<Finding> advice = new ArrayList<>();
   private final List<OutboxRow> outboxes = new ArrayList<>();
   private final List<CopiesRow> copies = new ArrayList<>();
   private final List<BacklogRow> backlogs = new ArrayList<>();
   private final List<ConsumerRow> consumers = new ArrayList<>();
+
+  /** A finding, and the schema of the installation that it is about. */
+  private record Note(String text, @Nullable String schema) {}
 
   record OutboxRow(
       String outbox,
@@ -75,14 +77,7 @@ final class StatusReport {
   }
 
   void note(String subject, String problem, String hint) {
-    findings.add(
-        subject
-            + ": "
-            + new Hinted(
-                    problem,
-                    hint.replaceAll(
-                        "(`outboxctl [^`]*)`", "$1" + Matcher.quoteReplacement(schemaOption) + "`"))
-                .message());
+    findings.add(new Note(subject + ": " + new Hinted(problem, hint).message(), schema));
   }
 
   void add(Finding finding) {
@@ -100,7 +95,7 @@ final class StatusReport {
                 backlog.deadLetters(),
                 backlog.oldest(),
                 backlog.isEstimated()));
-        add(Rules.of(backlog));
+        add(Failing.of(backlog));
       }
     } catch (StoreAdminException e) {
       if (e.kind() != StoreAdminException.Kind.REFUSED) {
@@ -142,7 +137,7 @@ final class StatusReport {
               status.parked(),
               relay.quarantined(),
               relay.problemCode()));
-      List<Finding> found = causes.explain(name, Rules.of(name, status, maxDelay));
+      List<Finding> found = causes.explain(name, Failing.of(name, status, maxDelay));
       found.forEach(this::add);
       if (!relay.reportsProgress() && !isSpare) {
         note(
@@ -156,16 +151,8 @@ final class StatusReport {
             "A replay is running or was interrupted",
             "run `outboxctl replay --resume --outbox %s`".formatted(TerminalText.shellWord(name)));
       }
-      String error = Rules.blockingError(status);
-      if (error != null && found.stream().noneMatch(each -> each.rule().equals(Rules.DELAYED))) {
-        add(
-            new Finding(
-                false,
-                FindingKind.PUBLISH_ERRORS.rule(),
-                name,
-                "The last publish error was: " + error,
-                "Events wait",
-                "if it names an event, see `outboxctl parked show ID`; otherwise check the brokers and topics: run `outboxctl doctor`, which needs --bootstrap-server for that"));
+      if (found.stream().noneMatch(each -> each.rule().equals(DELAYED))) {
+        Failing.blockingError(name, status).ifPresent(this::add);
       }
     }
   }
@@ -178,7 +165,7 @@ final class StatusReport {
    */
   void addAdvice(MonitorView monitor, boolean hasOwnDelayLimit) {
     monitor.beyond(outboxes.stream().map(OutboxRow::outbox).toList(), reported).stream()
-        .filter(found -> !(hasOwnDelayLimit && found.rule().equals(Rules.DELAYED)))
+        .filter(found -> !(hasOwnDelayLimit && found.rule().equals(DELAYED)))
         .forEach(advice::add);
   }
 
@@ -197,6 +184,11 @@ final class StatusReport {
     advice.add(finding);
   }
 
+  /** Whether an outbox is relayed through a slot, to which the rules about trends apply. */
+  private boolean hasSlots() {
+    return outboxes.stream().anyMatch(row -> List.of("cdc", "one_table").contains(row.relay()));
+  }
+
   boolean isEmpty() {
     return outboxes.isEmpty();
   }
@@ -208,15 +200,20 @@ final class StatusReport {
    *     that message
    */
   ExitCode print(Output output, @Nullable String unchecked) {
-    findings.replaceAll(output::advice);
+    List<String> lines =
+        findings.stream().map(note -> output.advice(note.text(), note.schema())).toList();
     output.table("outboxes", outboxes);
     output.table("safety_copies", copies);
     output.table("backlogs", backlogs);
     output.table("consumers", consumers);
-    output.field("findings", findings);
+    output.field("findings", lines);
+    output.field("unchecked_trends", hasSlots());
     advice.forEach(found -> output.warning(found.subject() + ": " + found.message()));
     if (!output.isJson()) {
-      findings.forEach(output::message);
+      if (hasSlots()) {
+        output.message("Not checked. " + MonitorView.TRENDS);
+      }
+      lines.forEach(output::message);
       if (findings.isEmpty() && advice.isEmpty() && unchecked != null) {
         output.message(
             outboxes.isEmpty() ? "No dead letters." : "Nothing needs attention." + unchecked);

@@ -71,6 +71,31 @@ class AdviceIT {
     assertThat(ctl.run("doctor").err()).doesNotContain("is invalid", "without inheriting");
   }
 
+  @ParameterizedTest(name = "a function of the user's is in the way: {0}")
+  @ValueSource(booleans = {false, true})
+  void should_find_write_functions_that_were_not_regenerated(boolean isNameTaken) throws Exception {
+    shop.installSchema();
+    Ctl ctl = shop.ctl().withoutConnect().withoutKafka();
+    assertThat(ctl.run("doctor").text()).doesNotContain("not regenerated");
+    shop.run("UPDATE outbox_registry SET relay = 'cdc'");
+    if (isNameTaken) {
+      shop.run("CREATE FUNCTION outbox_append(int) RETURNS int LANGUAGE sql AS 'SELECT 1'");
+    }
+
+    String advice = ctl.run("doctor").err();
+
+    assertThat(advice).contains("The write functions of public.outbox were not regenerated");
+    assertThat(advice.contains("A function of another origin")).isEqualTo(isNameTaken);
+    assertThat(ctl.run("doctor").err()).as("doctor changes nothing").contains("not regenerated");
+    shop.run("DROP FUNCTION IF EXISTS outbox_append(int)");
+    for (String command : Operator.commands(advice)) {
+      if (command.contains("outbox_regenerate")) {
+        shop.run(command);
+      }
+    }
+    assertThat(ctl.run("doctor").text()).doesNotContain("not regenerated");
+  }
+
   @Test
   void should_replace_a_publication_with_capitals_and_keep_the_events_in_its_slot()
       throws Exception {

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.outboxconnect.operations.internal.Ctl;
 import org.outboxconnect.operations.internal.Installation;
 import org.outboxconnect.operations.internal.Operator;
+import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.stack.postgres.PostgresServer;
 import org.outboxconnect.stack.process.Wait;
@@ -27,6 +28,8 @@ import org.outboxconnect.stack.process.WorkFolder;
 
 @Tag("extended")
 class DoctorIT {
+
+  private static final String NO_FINDINGS = "Not checked. " + MonitorView.TRENDS + "No findings.";
 
   @RegisterExtension final Installation shop = new Installation();
   private final Operator operator = new Operator(shop);
@@ -41,12 +44,12 @@ class DoctorIT {
     assertThat(shop.ctl().run("spill", "--above", "auto", "--yes").exits(0).err())
         .contains("max_slot_wal_keep_size is unlimited");
     Ctl.Result unscheduled = shop.ctl().run("doctor").exits(0);
-    assertThat(unscheduled.out()).isEqualToIgnoringNewLines("No findings.");
+    assertThat(unscheduled.out()).isEqualToIgnoringNewLines(NO_FINDINGS);
     assertThat(unscheduled.err())
         .contains(
             "No spill has checked slot", "nothing bounds its WAL", "spill --above 10GB --yes");
     shop.ctl().run("spill", "--above", "10GB", "--yes").exits(0);
-    assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines("No findings.");
+    assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines(NO_FINDINGS);
     shop.run("UPDATE outbox_spills SET checked_at = now() - interval '61 minutes'");
     assertThat(shop.ctl().run("doctor").exits(0).err()).contains("No spill has checked slot");
     assertThat(shop.ctl().run("doctor", "--ignore", "spill-schedule").exits(0).err()).isEmpty();
@@ -83,7 +86,7 @@ class DoctorIT {
     install("--relay=polling");
     shop.append(1, 3, 1);
     shop.records(shop.topic(), 3);
-    assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines("No findings.");
+    assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines(NO_FINDINGS);
     String name = shop.name();
 
     shop.rest().stop(name);

@@ -2,6 +2,9 @@ package org.outboxconnect.operations.internal.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -98,6 +101,25 @@ class AgreementIT {
 
       assertThat(ctl().with("OUTBOXCTL_URL", url).run("status").exits(1).out())
           .contains("the slot does not exist");
+    }
+  }
+
+  @Test
+  void should_apply_the_rules_when_the_first_of_several_hosts_is_down() throws Exception {
+    createOneTable();
+    Ctl ctl = ctl();
+    String url =
+        db.url(db.postgres().user(), db.postgres().password())
+            .replace("@", "@127.0.0.1:%d,".formatted(closedPort()));
+
+    assertThat(ctl.with("OUTBOXCTL_URL", url).run("status").exits(1).text())
+        .contains("the slot does not exist")
+        .doesNotContain("were not checked");
+  }
+
+  private static int closedPort() throws IOException {
+    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      return socket.getLocalPort();
     }
   }
 

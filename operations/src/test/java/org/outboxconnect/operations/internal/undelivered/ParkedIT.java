@@ -76,7 +76,7 @@ class ParkedIT {
     Ctl housekeeper = memberOf("housekeeper");
 
     assertThat(memberOf("monitor").run("status").exits(1).out())
-        .contains("2 event(s) are parked, the first because of: topic-key");
+        .contains("the relay parked it (topic-key", "2 events parked in all");
     assertThat(
             housekeeper.run("parked", "list", "-o", "json").exits(0).json().findValuesAsText("id"))
         .containsExactly(parked, message);

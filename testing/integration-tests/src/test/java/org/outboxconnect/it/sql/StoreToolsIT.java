@@ -61,7 +61,7 @@ class StoreToolsIT {
     assertThat(outboxctl(2, "install --relay cdc")).contains("--relay needs PostgreSQL");
     outboxctl(0, "install --inbox --yes");
     database.write(OutboxEvent.of(type, "a", "A", "1"));
-    assertThat(outboxctl(1, "status")).contains("No relay is polling it");
+    assertThat(outboxctl(1, "status")).contains("no relay is polling the outbox");
     assertThat(outboxctl(1, "uninstall --yes")).contains("--discard-undelivered");
     outboxctl(0, "uninstall --yes --discard-undelivered");
     outboxctl(0, "uninstall --yes --inbox-only");
@@ -78,7 +78,7 @@ class StoreToolsIT {
     url = database.url();
     outboxctl(0, "install --yes");
 
-    assertThat(outboxctl(1, "status")).contains("No relay is polling it");
+    assertThat(outboxctl(1, "status")).contains("no relay is polling the outbox");
     assertThat(outboxctl(1, "doctor")).contains("no-relay");
     assertThat(Tools.run(1, Tools.MONITOR, "check --url " + url, SqlProduct.SQLITE))
         .contains("no relay is polling the outbox");

@@ -1,8 +1,12 @@
 package org.outboxconnect.internal.standby;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.outboxconnect.contract.internal.Queries;
 
 /**
  * The setting {@code synchronous_standby_names}. PostgreSQL applies it to every replication
@@ -28,7 +32,7 @@ public record SynchronousStandbys(String setting) {
       "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)";
 
   /** Reads the setting, or no row if this server's commits do not wait for standbys. */
-  public static final String AWAITED_QUERY =
+  private static final String AWAITED_QUERY =
       """
       SELECT pg_catalog.current_setting('synchronous_standby_names') AS names FROM pg_catalog.pg_settings
       WHERE name = 'synchronous_commit' AND reset_val NOT IN ('off', 'local') AND NOT pg_catalog.pg_is_in_recovery()
@@ -39,7 +43,7 @@ public record SynchronousStandbys(String setting) {
    * Lists the connected standbys that can confirm commits, which a base backup does not. Without
    * pg_monitor the state is null, and every connection counts.
    */
-  public static final String CONNECTED_QUERY =
+  private static final String CONNECTED_QUERY =
       "SELECT application_name FROM pg_catalog.pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
 
   /** The application_name of Debezium's replication connection, and of the direct reader's. */
@@ -59,6 +63,19 @@ public record SynchronousStandbys(String setting) {
       Pattern.compile("(?i)^\\s*(?:FIRST|ANY)?\\s*(\\d{1,9})\\s*\\(");
 
   private static final Pattern NAME = Pattern.compile("(?:\"[^\"]*\")+|\\*|[^\\s,()\"*]+");
+
+  /** Returns the server's setting if its commits wait, because too few standbys are streaming. */
+  public static Optional<SynchronousStandbys> lacking(Connection connection) throws SQLException {
+    for (String names : Queries.query(connection, AWAITED_QUERY, row -> row.getString(1))) {
+      SynchronousStandbys standbys = new SynchronousStandbys(names);
+      if (!names.isBlank()
+          && standbys.lacksStandbys(
+              Queries.query(connection, CONNECTED_QUERY, row -> row.getString(1)))) {
+        return Optional.of(standbys);
+      }
+    }
+    return Optional.empty();
+  }
 
   /** Whether the setting matches the application_name of a CDC connector. */
   public boolean matchesConnector() {

@@ -59,14 +59,7 @@ final class ServerProbes {
 
   /** Reads whether commits wait, because too few synchronous standbys are streaming. */
   static boolean lacksStandbys(Session session) throws SQLException {
-    List<String> awaited =
-        session.list(SynchronousStandbys.AWAITED_QUERY, row -> row.text("names"));
-    if (awaited.isEmpty() || awaited.get(0).isBlank()) {
-      return false;
-    }
-    return new SynchronousStandbys(awaited.get(0))
-        .lacksStandbys(
-            session.list(SynchronousStandbys.CONNECTED_QUERY, row -> row.text("application_name")));
+    return SynchronousStandbys.lacking(session.connection()).isPresent();
   }
 
   /**

@@ -6,12 +6,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.internal.StoreStatus;
 import org.outboxconnect.monitor.sample.DeadLetters;
 import org.outboxconnect.monitor.sample.Discovery;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
-import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.Surroundings;
 import org.outboxconnect.monitor.sample.WaitingRows;
@@ -20,7 +20,6 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
-import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
@@ -96,34 +95,13 @@ final class StoreProbe implements AutoCloseable {
   }
 
   private OutboxSample sample(String table, OutboxAdmin.Status status) {
-    ParkedEvents.Parked parked = status.oldestParked();
     return new OutboxSample(
         new OutboxWatch(schema(), table, OutboxMode.POLLING, null, null),
         absent(),
         absent(),
         Reading.known(
             new WaitingRows(Math.min(status.waiting(), WaitingRows.LIMIT), status.oldestAge())),
-        new RelayStatus(
-            "",
-            table,
-            "polling",
-            List.of(),
-            false,
-            status.oldestAge(),
-            status.delay(),
-            null,
-            WaitingRows.NONE,
-            new RelayStatus.Parked(
-                status.parked(),
-                parked == null ? "" : parked.id(),
-                parked == null ? "" : parked.reason()),
-            new RelayStatus.Errors(
-                status.publishErrors(), status.lastError(), status.lastErrorAge()),
-            0,
-            null,
-            null,
-            null,
-            status.instances().stream().map(Object::toString).toList()));
+        StoreStatus.of(table, status));
   }
 
   private Reading<List<DeadLetters>> deadLetters(InboxAdmin inbox) {

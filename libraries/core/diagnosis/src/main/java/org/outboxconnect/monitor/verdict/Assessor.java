@@ -117,22 +117,24 @@ public record Assessor(
       judgement =
           Judgement.of(FindingKind.STATUS_UNKNOWN, Severity.INFO)
               .because(
-                  "Cannot tell whether the slot exists: this server is a standby and has no copy of it")
+                  "Cannot tell whether the slot exists",
+                  "this server is a standby and has no copy of it")
               .doing("Point the monitor at the primary");
     } else if (roleChanged.isPresent()) {
       judgement =
           Judgement.of(FindingKind.STATUS_UNKNOWN, Severity.INFO)
               .seconds("role_changed", roleChanged.get())
               .because(
-                  "The slot does not exist yet: the server's role changed %d s ago"
-                      .formatted(roleChanged.get().toSeconds()))
+                  "The slot does not exist yet",
+                  "the server's role changed %d s ago".formatted(roleChanged.get().toSeconds()))
               .doing(
                   "Keep the connector stopped, and check whether the slot was synced (docs/operations/failover.md)");
     } else {
       judgement =
           Judgement.of(FindingKind.SLOT_MISSING, Severity.CRITICAL)
               .because(
-                  "Events are not being published: the slot does not exist. It was never created, was dropped, or did not survive a failover or restore")
+                  "Events are not being published",
+                  "the slot does not exist. It was never created, was dropped, or did not survive a failover or restore")
               .doing(
                   "Create the slot and resend the fallback rows with "
                       + commands

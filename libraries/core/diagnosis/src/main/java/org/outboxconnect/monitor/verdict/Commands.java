@@ -9,6 +9,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.SlotSample;
+import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
@@ -59,12 +60,30 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));
   }
 
+  /** Writes the commands in the remedy for an outbox's problem. */
+  OutboxProblem.Command forRemedy(@Nullable RelayStatus outbox) {
+    return new OutboxProblem.Command() {
+      @Override
+      public String of(String arguments) {
+        return outboxctl(arguments + schema(outbox));
+      }
+
+      @Override
+      public String withConnect(String command, String options) {
+        boolean hasAddress = connector != null && connector.url() != null;
+        return hasAddress
+            ? of(command + " " + options)
+            : OutboxProblem.Command.super.withConnect(command, options);
+      }
+    };
+  }
+
   /**
-   * Returns the {@code --schema} option, or an empty string for stores other than PostgreSQL, which
-   * have no schemas to choose between.
+   * Returns the {@code --schema} option, or an empty string if the schema is unknown. Stores other
+   * than PostgreSQL have no schemas to choose between.
    */
   String inSchema(String name) {
-    return StoreUrl.isStoreUrl(database) ? "" : " --schema " + shellWord(name);
+    return name.isEmpty() || StoreUrl.isStoreUrl(database) ? "" : " --schema " + shellWord(name);
   }
 
   static String schema(@Nullable RelayStatus outbox) {

@@ -24,6 +24,8 @@ public final class ConnectorRules {
   static final String WRITE_AGAIN =
       "Write the lost transient and WAL-message events again (docs/operations/slot-recovery.md#what-can-still-be-lost)";
 
+  private static final String NOT_PUBLISHED = "Events are not being published";
+
   private ConnectorRules() {}
 
   /** The path of a connector in Kafka Connect's REST API, with a placeholder if it is unknown. */
@@ -37,15 +39,17 @@ public final class ConnectorRules {
     return Diagnosis.of(
         FindingKind.TASK_FAILED,
         Severity.CRITICAL,
-        "Events are not being published: connector [%s] has failed%s"
-            .formatted(
-                connector.connector(),
-                connector.failure() == null
-                    ? ""
-                    : ": " + connector.failure().replaceFirst("\\.$", "")),
+        NOT_PUBLISHED + ": " + reasonOfFailure(connector),
         commands.request("Read the task's trace", "GET", "/status"),
         "Fix the cause; a guard violation names the event and the rule",
         commands.restart("Restart the connector and its tasks"));
+  }
+
+  private static String reasonOfFailure(ConnectSample connector) {
+    String failure = connector.failure();
+    return "connector [%s] has failed%s"
+        .formatted(
+            connector.connector(), failure == null ? "" : ": " + failure.replaceFirst("\\.$", ""));
   }
 
   /**
@@ -119,7 +123,7 @@ public final class ConnectorRules {
                   .count(
                       "failed_tasks",
                       connector.tasks().stream().filter(ConnectSample.Task::isFailed).count())
-                  .because(failure.cause())
+                  .because(NOT_PUBLISHED, reasonOfFailure(connector))
                   .doing(failure.actions().toArray(String[]::new));
             });
   }
@@ -145,13 +149,15 @@ public final class ConnectorRules {
       draft
           .seconds("ahead", ahead)
           .because(
-              "Events may have been skipped: the slot is ahead of the offsets of connector [%s], so the slot was recreated or the offsets were changed"
+              "Events may have been skipped",
+              "the slot is ahead of the offsets of connector [%s], so the slot was recreated or the offsets were changed"
                   .formatted(now.connector().get().connector()));
     } else if (recreated.isPresent()) {
       draft
           .seconds("made_anew", recreated.get())
           .because(
-              "Events may have been skipped: the slot was dropped and recreated. This alert clears after one hour or a monitor restart");
+              "Events may have been skipped",
+              "the slot was dropped and recreated. This alert clears after one hour or a monitor restart");
     } else {
       return Optional.empty();
     }
@@ -181,13 +187,12 @@ public final class ConnectorRules {
             connector ->
                 now.draft(FindingKind.OFFSET_BEYOND_WAL, Severity.CRITICAL)
                     .because(
-                        "Events %s: the offset of connector [%s] %s beyond the end of WAL, as after a restore or a failover that lost WAL"
+                        connector.capture() == null
+                            ? "Events are not being published"
+                            : "Events are being skipped silently",
+                        "the offset of connector [%s] %s beyond the end of WAL, as after a restore or a failover that lost WAL"
                             .formatted(
-                                connector.capture() == null
-                                    ? "are not being published"
-                                    : "are being skipped silently",
-                                connector.connector(),
-                                since.orElseThrow().isZero() ? "is" : "was"))
+                                connector.connector(), since.orElseThrow().isZero() ? "is" : "was"))
                     .doing(
                         now.commands().request("Stop the connector now", "PUT", "/stop"),
                         "Check that it names the right server, then reset its offset and resume it with "
@@ -214,12 +219,10 @@ public final class ConnectorRules {
                         setting ->
                             now.draft(FindingKind.CONNECTOR_SKIPS_OUTBOX, Severity.CRITICAL)
                                 .because(
-                                    "Events of %s.%s are being skipped silently: connector [%s] has %s"
-                                        .formatted(
-                                            outbox.watch().schema(),
-                                            outbox.watch().table(),
-                                            connector.connector(),
-                                            setting))
+                                    "Events of %s.%s are being skipped silently"
+                                        .formatted(outbox.watch().schema(), outbox.watch().table()),
+                                    "connector [%s] has %s"
+                                        .formatted(connector.connector(), setting))
                                 .doing(
                                     now.commands()
                                         .request(
@@ -241,7 +244,8 @@ public final class ConnectorRules {
                 now.draft(FindingKind.SLOT_SHARED, Severity.WARNING)
                     .count("connectors", connector.rivals().size() + 1L)
                     .because(
-                        "Events may go to the wrong topics: connectors [%s] and [%s] use the same slot, and each event reaches only one of them"
+                        "Events may go to the wrong topics",
+                        "connectors [%s] and [%s] use the same slot, and each event reaches only one of them"
                             .formatted(
                                 connector.connector(),
                                 connector.rivals().stream()

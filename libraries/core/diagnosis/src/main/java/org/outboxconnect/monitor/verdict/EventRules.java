@@ -29,27 +29,45 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         .toList();
   }
 
-  private Optional<Diagnosis> parked() {
+  Optional<Diagnosis> parked() {
     RelayStatus.Parked parked = status.parked();
+    if (parked.count() == 0) {
+      return Optional.empty();
+    }
     Duration age = Objects.requireNonNullElse(status.maxEventAge(), Duration.ZERO);
-    return when(
-        parked.count() > 0,
-        EVENTS_PARKED,
-        new Delay(age, false).severity(limits).atLeast(Severity.WARNING),
-        "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
-            .formatted(
-                parked.oldestId(), parked.reason(), events(parked.count(), parked.estimated())),
-        status.home().isEmpty()
-            ? "Fix the cause, then retry it: "
-                + commands.outboxctl("parked retry " + shellWord(parked.oldestId()), status)
-            : "Fix the cause, then retry it as "
-                + housekeeper()
-                + ": "
-                + call("outbox_release", "'{%s}', ".formatted(parked.oldestId())),
-        "Or discard it, so that it is never published: "
-            + (status.home().isEmpty()
-                ? commands.outboxctl("parked discard " + shellWord(parked.oldestId()), status)
-                : call("outbox_discard", "'{%s}', ".formatted(parked.oldestId()))));
+    Severity severity = new Delay(age, false).severity(limits).atLeast(Severity.WARNING);
+    String count = events(parked.count(), parked.estimated());
+    String list =
+        "If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself. To see all parked events: "
+            + commands.outboxctl("parked list", status);
+    if (parked.oldestId().isEmpty()) {
+      return Optional.of(
+          Diagnosis.of(
+              EVENTS_PARKED,
+              severity,
+              "Some events are not being published, and later events of their aggregates may wait behind them: the relay parked "
+                  + count,
+              "Fix the cause, then retry or discard them",
+              list));
+    }
+    return Optional.of(
+        Diagnosis.of(
+            EVENTS_PARKED,
+            severity,
+            "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
+                .formatted(parked.oldestId(), parked.reason(), count),
+            status.home().isEmpty()
+                ? "Fix the cause, then retry it: "
+                    + commands.outboxctl("parked retry " + shellWord(parked.oldestId()), status)
+                : "Fix the cause, then retry it as "
+                    + housekeeper()
+                    + ": "
+                    + call("outbox_release", "'{%s}', ".formatted(parked.oldestId())),
+            "Or discard it, so that it is never published: "
+                + (status.home().isEmpty()
+                    ? commands.outboxctl("parked discard " + shellWord(parked.oldestId()), status)
+                    : call("outbox_discard", "'{%s}', ".formatted(parked.oldestId()))),
+            list));
   }
 
   /**
@@ -65,25 +83,29 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
         PUBLISH_ERRORS,
         Severity.WARNING,
         problem.text().replaceFirst("\\.$", ""),
-        "To deliver them, " + problem.remedy());
+        "To deliver them, " + problem.remedy(commands.forRemedy(status)));
   }
 
-  private Optional<Diagnosis> errors() {
+  Optional<Diagnosis> errors() {
     Duration age = Objects.requireNonNullElse(status.errors().age(), RECENT);
-    return when(
-        age.compareTo(RECENT) < 0,
+    return age.compareTo(RECENT) < 0 ? Optional.of(lastError(age)) : Optional.empty();
+  }
+
+  /** Describes the last publish error, which has the given age. */
+  Diagnosis lastError(Duration age) {
+    return Diagnosis.of(
         PUBLISH_ERRORS,
         Severity.WARNING,
         "Events may be delayed: the relay failed to publish %s ago (%s)"
             .formatted(text(age), status.errors().last()),
         status.isPolling() && status.instances().isEmpty() && commands.connector() == null
-            ? OutboxRules.START_A_RELAY
+            ? DelayRules.START_A_RELAY
             : commands.request(
                 "Check the relay's log, and under Connect the task's trace", "GET", "/status"),
         "Check that the brokers are reachable, and that the topic exists and accepts the relay's records");
   }
 
-  private Optional<Diagnosis> quarantined() {
+  Optional<Diagnosis> quarantined() {
     return when(
         status.quarantined() > 0,
         EVENTS_QUARANTINED,
@@ -94,10 +116,12 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
             + commands.outboxctl("quarantine list", status),
         "Fix the writer or the guard's settings, then: "
             + commands.outboxctl("quarantine retry --all", status),
-        "If you republish them yourself, acknowledge them as "
-            + housekeeper()
-            + ": "
-            + call("outbox_clear_quarantine", ""));
+        status.home().isEmpty()
+            ? "If consumers cannot accept an event out of order, discard it instead, and write a correcting event"
+            : "If you republish them yourself, acknowledge them as "
+                + housekeeper()
+                + ": "
+                + call("outbox_clear_quarantine", ""));
   }
 
   private Optional<Diagnosis> gap() {

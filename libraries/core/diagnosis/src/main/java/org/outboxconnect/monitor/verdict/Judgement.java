@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param cause the likely cause, as a sentence
  * @param actions what to do first, in order; at least three from {@link Severity#WARNING} on
  * @param kind selects the alert and the runbook; null if the slot is healthy
+ * @param reason the cause without its impact, for a finding that has an impact of its own
  */
 public record Judgement(
     Verdict verdict,
@@ -25,7 +26,8 @@ public record Judgement(
     List<Evidence> evidence,
     String cause,
     List<String> actions,
-    @Nullable FindingKind kind) {
+    @Nullable FindingKind kind,
+    String reason) {
 
   private static final int ACTIONS = 3;
 
@@ -48,6 +50,17 @@ public record Judgement(
           "Expected %d actions for verdict %s, found %d"
               .formatted(ACTIONS, verdict, actions.size()));
     }
+  }
+
+  /** Creates a judgement whose cause names no separate impact. */
+  public Judgement(
+      Verdict verdict,
+      Severity severity,
+      List<Evidence> evidence,
+      String cause,
+      List<String> actions,
+      @Nullable FindingKind kind) {
+    this(verdict, severity, evidence, cause, actions, kind, cause);
   }
 
   /** Derives the kind from the verdict. */
@@ -76,12 +89,12 @@ public record Judgement(
   }
 
   Judgement raisedTo(Severity floor) {
-    return new Judgement(verdict, severity.atLeast(floor), evidence, cause, actions, kind);
+    return new Judgement(verdict, severity.atLeast(floor), evidence, cause, actions, kind, reason);
   }
 
   Judgement offering(String action) {
     List<String> all = Stream.concat(actions.stream(), Stream.of(action)).toList();
-    return new Judgement(verdict, severity, evidence, cause, all, kind);
+    return new Judgement(verdict, severity, evidence, cause, all, kind, reason);
   }
 
   /** Builds a judgement. Unknown numbers are omitted. */
@@ -92,6 +105,7 @@ public record Judgement(
     private final Severity severity;
     private final List<Evidence> evidence = new ArrayList<>();
     private String cause = "";
+    private String reason = "";
 
     private Draft(Verdict verdict, @Nullable FindingKind kind, Severity severity) {
       this.kind = kind;
@@ -119,12 +133,20 @@ public record Judgement(
 
     Draft because(String sentence) {
       cause = sentence;
+      reason = sentence;
+      return this;
+    }
+
+    Draft because(String impact, String why) {
+      cause = impact + ": " + why;
+      reason = why;
       return this;
     }
 
     /** Completes the judgement, in the form that rules return. */
     Optional<Judgement> doing(String... actions) {
-      return Optional.of(new Judgement(verdict, severity, evidence, cause, List.of(actions), kind));
+      return Optional.of(
+          new Judgement(verdict, severity, evidence, cause, List.of(actions), kind, reason));
     }
   }
 }

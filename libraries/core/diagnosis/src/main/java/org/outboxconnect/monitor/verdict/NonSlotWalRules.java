@@ -31,7 +31,7 @@ final class NonSlotWalRules {
           .seconds(
               "since_archived",
               sample.around().archiver().value().map(Archiver::sinceArchived).orElse(null))
-          .because("WAL is accumulating, and no slot is the cause: the archiver is failing")
+          .because("WAL is accumulating, and no slot is the cause", "the archiver is failing")
           .doing(
               "Read the error of archive_command or archive_library in PostgreSQL's log",
               "Fix the archive's free space, address or permissions",
@@ -42,7 +42,8 @@ final class NonSlotWalRules {
     }
     return draft(sample, FindingKind.WAL_UNEXPLAINED, Severity.INFO)
         .because(
-            "WAL is accumulating, and no slot is the cause: the WAL directory is far larger than slots and settings explain")
+            "WAL is accumulating, and no slot is the cause",
+            "the WAL directory is far larger than slots and settings explain")
         .doing(
             "Check that checkpoints complete, and whether a backup or the WAL summarizer retains WAL",
             "Look for files that are not WAL segments: `SELECT * FROM pg_ls_waldir()`");

@@ -29,7 +29,8 @@ record OneTableAdvice(Commands commands) {
         judgement.evidence(),
         judgement.cause(),
         actions,
-        judgement.kind());
+        judgement.kind(),
+        judgement.reason());
   }
 
   private Optional<List<String>> replacement(@Nullable FindingKind kind) {

@@ -2,7 +2,6 @@ package org.outboxconnect.monitor.verdict;
 
 import static org.outboxconnect.monitor.verdict.FindingKind.FALLBACK_ROWS;
 import static org.outboxconnect.monitor.verdict.FindingKind.NEEDS_REPAIR;
-import static org.outboxconnect.monitor.verdict.FindingKind.OLDEST_UNPUBLISHED_TOO_OLD;
 import static org.outboxconnect.monitor.verdict.FindingKind.STATUS_UNKNOWN;
 
 import java.time.Duration;
@@ -12,8 +11,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.postgresql.Installations;
@@ -40,11 +37,6 @@ public record OutboxRules(
     Thresholds limits,
     @Nullable ConnectSample connector,
     Commands commands) {
-
-  static final String START_A_RELAY =
-      "Start the application that relays the outbox, outboxctl relay, or the connector; if it is running, read its log";
-
-  private static final Pattern OUTBOXCTL = Pattern.compile("`outboxctl ([^`]*)`");
 
   private static final Set<FindingKind> BROKEN_SLOT =
       Set.of(FindingKind.SLOT_LOST, FindingKind.SLOT_MISSING, FindingKind.PUBLICATION_WRONG);
@@ -85,7 +77,7 @@ public record OutboxRules(
     if (status != null) {
       problem(status, late.isPresent()).ifPresent(all::add);
       all.addAll(new EventRules(status, limits, commands).diagnoses());
-      noRelay(status).ifPresent(all::add);
+      DelayRules.noRelay(status).ifPresent(all::add);
     }
     all.sort(Comparator.comparing(Diagnosis::severity).reversed());
     return all;
@@ -155,89 +147,22 @@ public record OutboxRules(
     if (severity == Severity.OK) {
       return Optional.empty();
     }
-    RelayStatus status = outbox.status();
-    String late = "Events have not been published for up to %s: ".formatted(text(delay.time()));
+    DelayRules rules = new DelayRules(delay.time(), severity, commands);
+    String slotName = outbox.watch().slot();
     for (SlotAssessment each : slots) {
       Judgement slot = each.judgement();
-      if (outbox.watch().slot() != null
-          && slot.severity() != Severity.OK
-          && slot.verdict() != Verdict.LAGGING) {
-        String why = slot.cause().substring(slot.cause().indexOf(": ") + 1).strip();
-        return Optional.of(
-            new Diagnosis(OLDEST_UNPUBLISHED_TOO_OLD, severity, late + why, slot.actions()));
+      if (slotName != null && slot.severity() != Severity.OK && slot.verdict() != Verdict.LAGGING) {
+        return Optional.of(rules.behindSlot(slot));
       }
     }
-    if (status != null && status.parked().count() > 0) {
-      return Optional.of(lateBehindParked(delay, severity, status));
-    } else if (status != null && status.holdsEvents()) {
-      return Optional.of(
-          Diagnosis.of(
-              OLDEST_UNPUBLISHED_TOO_OLD,
-              severity,
-              late + "they are held (%s)".formatted(status.problemCode()),
-              "Read why, because a restart does not release them: "
-                  + commands.outboxctl("status", status)));
-    } else if (status != null && status.isPolling() && connector == null) {
-      return Optional.of(latePolling(late, severity, status));
-    }
+    String stalled =
+        slotName == null
+            ? "the polling connector is not publishing them"
+            : "the connector of slot [%s] is paused, blocked or too slow".formatted(slotName);
     return Optional.of(
-        Diagnosis.of(
-            OLDEST_UNPUBLISHED_TOO_OLD,
-            severity,
-            late
-                + (outbox.watch().slot() == null
-                    ? "the polling connector is not publishing them"
-                    : "the connector of slot [%s] is paused, blocked or too slow"
-                        .formatted(outbox.watch().slot())),
-            commands.request("Read the connector's state", "GET", "/status"),
-            commands.request("If it is PAUSED or STOPPED, resume it", "PUT", "/resume"),
-            commands.restart(
-                "Otherwise fix the cause in its trace, the brokers or the worker's log, then restart it")));
-  }
-
-  /**
-   * Diagnoses late events of a polled outbox that has no known connector. Its relay may run inside
-   * an application.
-   */
-  private Diagnosis latePolling(String late, Severity severity, RelayStatus status) {
-    boolean isAbsent = status.instances().isEmpty();
-    return Diagnosis.of(
-        OLDEST_UNPUBLISHED_TOO_OLD,
-        severity,
-        late
-            + (isAbsent
-                ? "no relay is polling the outbox"
-                : "it is polled by " + String.join(", ", status.instances())),
-        isAbsent
-            ? START_A_RELAY
-            : "Check that those instances still run, because a killed one stays listed for a while. Read their logs, and check that they can reach the brokers",
-        "Read the last publish error: " + commands.outboxctl("status", status));
-  }
-
-  /** Diagnoses a polled outbox that nothing polls. While it is idle, no delay would show that. */
-  private Optional<Diagnosis> noRelay(RelayStatus status) {
-    return when(
-        status.isPolling() && status.instances().isEmpty(),
-        FindingKind.NO_RELAY,
-        Severity.WARNING,
-        "Events are not being published: no relay is polling the outbox",
-        START_A_RELAY,
-        "Read the last publish error: " + commands.outboxctl("status", status));
-  }
-
-  /**
-   * Diagnoses late events of an outbox that has parked events. The delay does not show whether they
-   * wait for a parked event, or the relay has stalled too.
-   */
-  private Diagnosis lateBehindParked(Delay delay, Severity severity, RelayStatus status) {
-    return Diagnosis.of(
-        OLDEST_UNPUBLISHED_TOO_OLD,
-        severity,
-        "Events have not been published for up to %s: they may be waiting behind parked event %s"
-            .formatted(text(delay.time()), status.parked().oldestId()),
-        "First retry or discard the parked events, which a restart does not release: "
-            + commands.outboxctl("parked list", status),
-        "If events still wait after that, read the connector's state in Kafka Connect");
+        Optional.ofNullable(outbox.status())
+            .flatMap(rules::explainedBy)
+            .orElseGet(() -> rules.behindConnector(stalled)));
   }
 
   private Optional<Diagnosis> unknown() {
@@ -279,8 +204,9 @@ public record OutboxRules(
     RelayStatus status = outbox.status();
     String remedy =
         status == null
-            ? OutboxProblem.remedyForFallbackRows("unknown", null)
-            : OutboxProblem.remedyForFallbackRows(status.relay(), problemOf(status));
+            ? OutboxProblem.remedyForFallbackRows("unknown", null, commands.forRemedy(null))
+            : OutboxProblem.remedyForFallbackRows(
+                status.relay(), problemOf(status), commands.forRemedy(status));
     Severity severity = new Delay(rows.oldest(), false).severity(limits);
     return when(
         severity != Severity.OK,
@@ -288,24 +214,13 @@ public record OutboxRules(
         severity,
         "Not published for up to %s: %s stayed in the table because no working slot existed"
             .formatted(text(rows.oldest()), events(rows.count(), rows.estimated())),
-        "To deliver them, " + withAddresses(remedy));
+        "To deliver them, " + remedy);
   }
 
   private static @Nullable OutboxProblem problemOf(RelayStatus status) {
     return status.problem() == null
         ? null
         : new OutboxProblem(Objects.toString(status.problemCode(), "unknown"), status.problem());
-  }
-
-  private String withAddresses(String remedy) {
-    return OUTBOXCTL
-        .matcher(remedy)
-        .replaceAll(
-            command ->
-                Matcher.quoteReplacement(
-                    commands.outboxctl(
-                        command.group(1).replace(" --connect URL", "")
-                            + Commands.schema(outbox.status()))));
   }
 
   private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
@@ -327,7 +242,7 @@ public record OutboxRules(
         NEEDS_REPAIR,
         problem.code().equals("relay_switching") ? Severity.WARNING : Severity.CRITICAL,
         problem.text().replaceFirst("\\.$", ""),
-        "To repair it, " + withAddresses(problem.remedy()),
+        "To repair it, " + problem.remedy(commands.forRemedy(status)),
         "Then check: `SELECT outbox_table, problem FROM %s.outbox_status`"
             .formatted(status.home()));
   }

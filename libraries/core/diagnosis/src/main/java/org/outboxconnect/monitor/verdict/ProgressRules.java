@@ -38,7 +38,7 @@ final class ProgressRules {
         .bytes("spilled", now.distances().spilled())
         .seconds("spilling", spilling)
         .because(
-            "Events may be delayed: logical decoding is spilling one large transaction to disk")
+            "Events may be delayed", "logical decoding is spilling one large transaction to disk")
         .doing(
             "Find it: `SELECT pid, datname, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY xact_start`",
             "Check the free space for pg_replslot in the data directory",
@@ -61,7 +61,8 @@ final class ProgressRules {
                 now.draft(FindingKind.TRANSACTION_PINNED, Severity.WARNING)
                     .seconds("transaction_age", oldest.age())
                     .because(
-                        "The connector cannot start: the creation of its slot waits for the transaction of %s"
+                        "The connector cannot start",
+                        "the creation of its slot waits for the transaction of %s"
                             .formatted(OldestTransaction.named(oldest)))
                     .doing(END_TRANSACTION, TERMINATE, CREATE_SLOTS_FIRST));
   }
@@ -90,7 +91,8 @@ final class ProgressRules {
       return draft
           .seconds("transaction_age", oldest.age())
           .because(
-              "WAL is accumulating: the write transaction of %s is still open"
+              "WAL is accumulating",
+              "the write transaction of %s is still open"
                   .formatted(OldestTransaction.named(oldest)))
           .doing(
               END_TRANSACTION,
@@ -102,7 +104,8 @@ final class ProgressRules {
         && reached(flat, limits.transactionWarning())) {
       return draft
           .because(
-              "WAL is accumulating: a write transaction that the monitor has no privilege to see is still open")
+              "WAL is accumulating",
+              "a write transaction that the monitor has no privilege to see is still open")
           .doing(
               "As a superuser, find it: `SELECT pid, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL ORDER BY xact_start`",
               END_TRANSACTION,
@@ -127,9 +130,10 @@ final class ProgressRules {
     return now.draft(FindingKind.IDLE_PINNED, Severity.INFO)
         .seconds("unconfirmed", now.history().unconfirmed())
         .because(
+            "WAL is accumulating",
             now.waiting().isPresent()
-                ? "WAL is accumulating: the outbox is idle, and the connector has no heartbeats to advance the slot"
-                : "WAL is accumulating: the connector confirms nothing, and the monitor cannot tell whether events are waiting")
+                ? "the outbox is idle, and the connector has no heartbeats to advance the slot"
+                : "the connector confirms nothing, and the monitor cannot tell whether events are waiting")
         .doing(
             "Use OutboxCdcSource, or set Debezium's heartbeat.action.query to `%sSELECT outbox_beat('%s')`"
                 .formatted(Installations.IN_EITHER_SCHEMA, now.slot().name()),
@@ -159,14 +163,14 @@ final class ProgressRules {
         now.isUnreserved() ? "The next checkpoint can invalidate the slot" : "Changes are delayed";
     if (now.connector().filter(connector -> connector.state().equals("PAUSED")).isPresent()) {
       return draft
-          .because(effect + ": the connector is paused")
+          .because(effect, "the connector is paused")
           .doing(now.commands().request("Resume it", "PUT", "/resume"));
     }
     return draft
         .because(
-            "%s: the %s confirms more slowly than WAL is written%s"
+            effect,
+            "the %s confirms more slowly than WAL is written%s"
                 .formatted(
-                    effect,
                     now.reader(),
                     now.senderIsHidden()
                         ? ". Without pg_read_all_stats the monitor cannot tell whether it is hung"

@@ -45,7 +45,8 @@ final class SlotRules {
             : "";
     return now.draft(FindingKind.SLOT_LOST, Severity.CRITICAL)
         .because(
-            "Delivery has stopped, and the slot can never be read again: PostgreSQL %s"
+            "Delivery has stopped, and the slot can never be read again",
+            "PostgreSQL %s"
                 .formatted(
                     reason == null
                         ? "removed WAL that it needed"
@@ -63,7 +64,7 @@ final class SlotRules {
         .flatMap(
             fault ->
                 now.draft(FindingKind.PUBLICATION_WRONG, Severity.CRITICAL)
-                    .because("Events are not being published: %s".formatted(fault))
+                    .because("Events are not being published", "%s".formatted(fault))
                     .doing(
                         "Do not recreate the publication or drop the slot by hand: that loses the slot's undelivered events",
                         "Repair both and resend the fallback rows with " + now.recover(),
@@ -108,7 +109,7 @@ final class SlotRules {
             FindingKind.HORIZON,
             age >= now.limits().horizonCritical() ? Severity.CRITICAL : Severity.WARNING)
         .count("horizon_age_transactions", age)
-        .because("Tables are bloating: the slot prevents vacuum from removing old row versions")
+        .because("Tables are bloating", "the slot prevents vacuum from removing old row versions")
         .doing(
             "Let its %s catch up, or end the transaction that pins it".formatted(now.reader()),
             "Watch the distance to wraparound: `SELECT datname, age(datfrozenxid) FROM pg_database`",
@@ -131,7 +132,8 @@ final class SlotRules {
     return now.draft(FindingKind.SLOT_ORPHANED, Severity.WARNING)
         .seconds("inactive", now.inactive())
         .because(
-            "WAL is accumulating on this standby: it has an unused logical slot that is not synced from the primary")
+            "WAL is accumulating on this standby",
+            "it has an unused logical slot that is not synced from the primary")
         .doing(
             "Check whether this server was the primary, and whether any connector reads from it",
             "If not, drop the slot on this standby only; events that no other slot has delivered are lost with it",
@@ -164,7 +166,8 @@ final class SlotRules {
     }
     return now.draft(FindingKind.SLOT_UNEXPECTED, Severity.WARNING)
         .because(
-            "An unexpected slot can fill the disk: this one is not in slots.expected, and no registered outbox uses it")
+            "An unexpected slot can fill the disk",
+            "this one is not in slots.expected, and no registered outbox uses it")
         .doing(
             "Find its owner: `SELECT slot_name, database, plugin, active_pid FROM pg_replication_slots`",
             "If it is in use, add it to slots.expected or slots.exclude",

@@ -58,10 +58,9 @@ final class StallRules {
         .seconds("silent", total)
         .seconds("checkpoint_age", checkpoint.orElse(null))
         .because(
-            "%s%s: the %s %s"
+            now.impact() + (stalled ? ", and no checkpoint completes" : ""),
+            "the %s %s"
                 .formatted(
-                    now.impact(),
-                    stalled ? ", and no checkpoint completes" : "",
                     now.reader(),
                     now.isActive()
                         ? "is connected but does not respond"
@@ -95,9 +94,9 @@ final class StallRules {
         .seconds("inactive", now.inactive())
         .seconds("oldest_unpublished_age", now.waiting().orElse(null))
         .because(
-            "%s: no %s is connected to the slot%s"
+            now.impact(),
+            "no %s is connected to the slot%s"
                 .formatted(
-                    now.impact(),
                     now.reader(),
                     now.connector()
                         .filter(unused -> contradicted)
@@ -188,8 +187,7 @@ final class StallRules {
             now.waitsFor(now.limits().confirmFlat()) ? Severity.CRITICAL : Severity.WARNING)
         .seconds("unconfirmed", now.history().unconfirmed())
         .seconds("oldest_unpublished_age", now.waiting().orElse(null))
-        .because(
-            "%s: the slot waits for a standby to receive the changes first".formatted(now.impact()))
+        .because(now.impact(), "the slot waits for a standby to receive the changes first")
         .doing(
             "Check that the standbys of these slots are connected: `SHOW synchronized_standby_slots`",
             "Restart the missing standby",
@@ -216,9 +214,9 @@ final class StallRules {
         .count("sessions", now.history().sessions(window))
         .seconds("unconfirmed", now.history().unconfirmed())
         .because(
-            "%s: the %s keeps reconnecting without confirming anything%s"
+            now.impact(),
+            "the %s keeps reconnecting without confirming anything%s"
                 .formatted(
-                    now.impact(),
                     now.reader(),
                     names.size() < 2
                         ? ""
@@ -247,7 +245,8 @@ final class StallRules {
         .seconds("unconfirmed", now.history().unconfirmed())
         .seconds("oldest_unpublished_age", now.waiting().orElse(null))
         .because(
-            "Events may be delayed, and WAL is accumulating: the connector receives changes but confirms none")
+            "Events may be delayed, and WAL is accumulating",
+            "the connector receives changes but confirms none")
         .doing(
             "Check that the worker reaches Kafka and may write to the event topics and the offsets topic",
             "Search the worker's log for 'Failed to flush' and 'Failed to commit offsets'",

@@ -59,14 +59,31 @@ public record OutboxProblem(String code, String text) {
         .contains(code);
   }
 
+  /** Writes an outboxctl command in backticks. */
+  public interface Command {
+
+    /** Writes the commands without addresses. */
+    Command PLAIN = "`outboxctl %s`"::formatted;
+
+    /** Writes a command with its arguments. */
+    String of(String arguments);
+
+    /** Writes a command that needs the address of Kafka Connect. */
+    default String withConnect(String command, String options) {
+      return of(command + " --connect URL " + options);
+    }
+  }
+
   /** What to do about fallback rows that wait, in the form of {@link #remedy}. */
-  public static String remedyForFallbackRows(String relay, @Nullable OutboxProblem problem) {
+  public static String remedyForFallbackRows(
+      String relay, @Nullable OutboxProblem problem, Command outboxctl) {
     if (problem != null) {
-      return problem.remedy();
+      return problem.remedy(outboxctl);
     }
     return relay.equals("cdc")
-        ? "start or resume the connector, which sends them by itself; if they stay, run `outboxctl recover`"
-        : "run `outboxctl recover`";
+        ? "start or resume the connector, which sends them by itself; if they stay, run "
+            + outboxctl.of("recover")
+        : "run " + outboxctl.of("recover");
   }
 
   /**
@@ -74,9 +91,14 @@ public record OutboxProblem(String code, String text) {
    * backticks.
    */
   public String remedy() {
+    return remedy(Command.PLAIN);
+  }
+
+  /** The same, with the commands written by the caller, who may know their addresses. */
+  public String remedy(Command outboxctl) {
     return switch (code) {
-      case "not_owned", "heartbeat_unpublished" -> "run `outboxctl install`";
-      case "rows_missed" -> "run `outboxctl recover`";
+      case "not_owned", "heartbeat_unpublished" -> "run " + outboxctl.of("install");
+      case "rows_missed" -> "run " + outboxctl.of("recover");
       case "adoption_unfinished",
           "adoption_trigger_missing",
           "adoption_table_replaced",
@@ -86,28 +108,35 @@ public record OutboxProblem(String code, String text) {
           "call outbox_adopt as the problem says";
       case "relay_switching", "polled_with_slot" -> "follow docs/operations/switching-relays.md";
       case "slot_temporary", "slot_plugin" ->
-          "another program has taken the slot's name: remove its slot, then run `outboxctl recover`";
+          "another program has taken the slot's name: remove its slot, then run "
+              + outboxctl.of("recover");
       case "slot_incomplete" ->
           "wait, or end the open transactions that the slot's creation waits for";
       case "publication_filter" ->
-          "restore the row filter that the problem names with ALTER PUBLICATION, then run `outboxctl recover`";
+          "restore the row filter that the problem names with ALTER PUBLICATION, then run "
+              + outboxctl.of("recover");
       case "publication_unread" ->
           "set the connector's publication.name to the publication that the problem names";
       case "publication_name" ->
-          "choose a new name in lower case, as in `outboxctl recover --connect URL --publication outbox_events`";
+          "choose a new name in lower case, as in "
+              + outboxctl.withConnect("recover", "--publication outbox_events");
       case "probe_lost" ->
           "wait for the running connector to clear this; if it lasts, check the publication and update PostgreSQL (docs/compatibility.md)";
       case "held_stranded" ->
-          "run OutboxCdcSource on the slot that the problem names, as with `outboxctl install --connect URL --set transforms.guard.on.violation=park`; if the outbox is polled, first switch it back to CDC (docs/operations/switching-relays.md)";
+          "run OutboxCdcSource on the slot that the problem names, as with "
+              + outboxctl.withConnect("install", "--set transforms.guard.on.violation=park")
+              + "; if the outbox is polled, first switch it back to CDC (docs/operations/switching-relays.md)";
       case "topic_held" ->
-          "find the cause with `outboxctl parked list --group`, then retry or discard its events (docs/operations/undeliverable-events.md#repair-by-cause); if the service of an SMT or a converter is down, only restore that, because the relay retries by itself";
+          "find the cause with "
+              + outboxctl.of("parked list --group")
+              + ", then retry or discard its events (docs/operations/undeliverable-events.md#repair-by-cause); if the service of an SMT or a converter is down, only restore that, because the relay retries by itself";
       case "topic_denied" ->
           "grant the connector's producer Write on the topic that the problem names; the connector needs no restart";
       case "topic_unavailable" ->
           "bring back the brokers of the topic that the problem names, or lower its min.insync.replicas; the connector needs no restart";
       case "topic_missing" ->
           "create the topic that the problem names; the connector needs no restart";
-      default -> needsRecovery() ? "run `outboxctl recover`" : "do what the problem says";
+      default -> needsRecovery() ? "run " + outboxctl.of("recover") : "do what the problem says";
     };
   }
 }

@@ -153,6 +153,23 @@ class OperationsIT {
   }
 
   @Test
+  @SoakOnBoot3
+  void should_show_the_findings_and_stay_up_when_no_relay_polls() {
+    try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
+      jdbc.execute("SELECT outbox_set_relay('polling')");
+      assertThat(health(app))
+          .startsWith("UP")
+          .contains("no-relay=")
+          .doesNotContain("publish-errors");
+
+      jdbc.execute(
+          "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now()");
+
+      assertThat(health(app)).startsWith("UP").contains("publish-errors=", "TimeoutException");
+    }
+  }
+
+  @Test
   @ExtendWith(OutputCaptureExtension.class)
   @SoakOnBoot3
   void should_name_a_misspelled_property_and_a_wrong_table(CapturedOutput log) {

@@ -232,7 +232,8 @@ public record PostgresStatus(PostgresClient database, String table) {
               table,
               fallback + " events were written without a working slot",
               "They stay in the table until they are resent",
-              OutboxProblem.remedyForFallbackRows(row.getString("relay"), null)));
+              OutboxProblem.remedyForFallbackRows(
+                  row.getString("relay"), null, OutboxProblem.Command.PLAIN)));
     }
     if (row.getString("possible_gap") != null) {
       findings.add(

@@ -6,6 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
+import org.outboxconnect.monitor.internal.StoreStatus;
+import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.monitor.verdict.StatusRules;
 import org.outboxconnect.relay.RelayHealth;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.spring.internal.ConsumerStates;
@@ -107,6 +110,24 @@ final class HealthCheck {
               : relay.findings().get(0).problem());
       details.put("problemCode", relay.problemCode());
     }
+    Map<String, String> findings = findings(outbox.name(), status);
+    if (!findings.isEmpty()) {
+      details.put("findings", findings);
+    }
     return true;
+  }
+
+  /**
+   * Returns what is wrong with the outbox, by the rule names of {@code outboxctl doctor}. It omits
+   * the problem, which has a detail of its own.
+   */
+  private static Map<String, String> findings(String table, OutboxAdmin.Status status) {
+    Map<String, String> findings = new LinkedHashMap<>();
+    status.relay().findings().forEach(found -> findings.put(found.rule(), found.problem()));
+    findings.remove(FindingKind.NEEDS_REPAIR.rule());
+    new StatusRules(StoreStatus.of(table, status))
+        .all()
+        .forEach(found -> findings.put(found.kind().rule(), found.cause()));
+    return findings;
   }
 }

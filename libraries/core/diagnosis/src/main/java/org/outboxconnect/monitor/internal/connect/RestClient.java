@@ -1,7 +1,8 @@
-package org.outboxconnect.monitor.connect;
+package org.outboxconnect.monitor.internal.connect;
 
 import static java.util.Objects.requireNonNullElse;
 
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -9,14 +10,15 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.monitor.config.ConnectClusterConfig.Login;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
@@ -27,41 +29,75 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * <p>Redirects are not followed: workers forward requests among themselves, and a response must not
  * be able to send the password elsewhere.
  */
-final class RestClient {
+public final class RestClient {
 
   /**
-   * The maximum size of a response. It is enough for a listing of several hundred connectors, and
-   * keeps a larger one from exhausting the heap.
+   * The maximum size of a response to a poll. It is enough for a listing of several hundred
+   * connectors, and keeps a larger one from exhausting the monitor's heap.
    */
-  private static final long MAX_BYTES = 4L << 20;
+  private static final long MAX_POLL_BYTES = 4L << 20;
+
+  /** The maximum size of a response to a command, which has the JVM's default heap. */
+  private static final long MAX_COMMAND_BYTES = 256L << 20;
 
   private final HttpClient http;
   private final List<URI> workers;
-  private final @Nullable Login login;
+  private final @Nullable Supplier<String> login;
   private int preferred;
 
-  /** Creates a client for the given workers, of which there must be at least one. */
-  RestClient(HttpClient http, List<URI> workers, @Nullable Login login) {
+  /**
+   * Creates a client for the given workers, of which there must be at least one.
+   *
+   * @param http a client from {@link #http}
+   * @param login supplies {@code user:password} for each request; null if none is needed
+   */
+  public RestClient(HttpClient http, List<URI> workers, @Nullable Supplier<String> login) {
     this.http = http;
     this.workers = List.copyOf(workers);
     this.login = login;
   }
 
-  Reading<byte[]> get(String path, TimeLeft time) {
+  /** Prepares the HTTP client, which several clusters can share. */
+  public static HttpClient.Builder http(Duration connectTimeout) {
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .followRedirects(HttpClient.Redirect.NEVER)
+        .connectTimeout(connectTimeout);
+  }
+
+  /** Returns the body of a successful GET. */
+  public Reading<byte[]> get(String path, TimeLeft time) {
     return send(path, HttpRequest.newBuilder().GET(), time);
   }
 
-  Reading<byte[]> post(String path, TimeLeft time) {
+  /** Returns the body of a successful POST that sends no body. */
+  public Reading<byte[]> post(String path, TimeLeft time) {
     return send(path, HttpRequest.newBuilder().POST(BodyPublishers.noBody()), time);
   }
 
+  /**
+   * Sends one request to one worker, and returns its response whatever the status. It does not fail
+   * over, because a request that changes something may have been carried out.
+   *
+   * @param json the request's body; null for none
+   */
+  public Reading<HttpResponse<byte[]>> exchange(
+      String method, String path, @Nullable String json, TimeLeft time) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(uri(path))
+            .header("Content-Type", "application/json")
+            .method(method, json == null ? BodyPublishers.noBody() : BodyPublishers.ofString(json));
+    authorize(request);
+    return exchange(request.build(), MAX_COMMAND_BYTES, time);
+  }
+
   /** Tells whether this {@code host:port} is configured. */
-  boolean knows(String worker) {
+  public boolean knows(String worker) {
     return workers.stream().map(URI::getAuthority).anyMatch(worker::equals);
   }
 
   /** Whether this {@code host:port} responds as a healthy worker. Sends no password. */
-  boolean answers(String worker, TimeLeft time) {
+  public boolean answers(String worker, TimeLeft time) {
     try {
       URI health = URI.create("%s://%s/health".formatted(workers.get(0).getScheme(), worker));
       return ask(HttpRequest.newBuilder(health).build(), time).isAlive();
@@ -85,7 +121,7 @@ final class RestClient {
 
   private void authorize(HttpRequest.Builder request) {
     if (login != null) {
-      String pair = login.user() + ":" + login.password().get();
+      String pair = login.get();
       request.setHeader(
           "Authorization",
           "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(StandardCharsets.UTF_8)));
@@ -96,7 +132,7 @@ final class RestClient {
    * The URL of the worker that answered last. It contains no login, because the configuration
    * allows none.
    */
-  String url() {
+  public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");
   }
 
@@ -108,32 +144,39 @@ final class RestClient {
   private record Response(boolean isAlive, Reading<byte[]> body) {}
 
   private Response ask(HttpRequest request, TimeLeft time) {
+    Reading<HttpResponse<byte[]>> reading = exchange(request, MAX_POLL_BYTES, time);
+    if (reading instanceof Reading.Unknown<?> failure) {
+      String worker = request.uri().getAuthority();
+      return new Response(
+          false,
+          Reading.unknown(failure.reason(), "worker [%s]: %s".formatted(worker, failure.detail())));
+    }
+    HttpResponse<byte[]> response = reading.value().orElseThrow();
+    int status = response.statusCode();
+    return new Response(
+        status < 500, status / 100 == 2 ? Reading.known(response.body()) : error(status));
+  }
+
+  private Reading<HttpResponse<byte[]>> exchange(
+      HttpRequest request, long maxBytes, TimeLeft time) {
     CompletableFuture<HttpResponse<byte[]>> pending =
-        http.sendAsync(request, head -> new LimitedBody(MAX_BYTES));
+        http.sendAsync(request, head -> new LimitedBody(maxBytes));
     try {
       // The client's own timeout covers only the headers.
-      HttpResponse<byte[]> response = pending.get(time.nanos(), TimeUnit.NANOSECONDS);
-      int status = response.statusCode();
-      return new Response(
-          status < 500, status / 100 == 2 ? Reading.known(response.body()) : error(status));
+      return Reading.known(pending.get(time.nanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException late) {
-      return failure(request, Reason.TIMED_OUT, "timed out");
+      return Reading.unknown(Reason.TIMED_OUT, "timed out");
     } catch (ExecutionException failed) {
       Throwable cause = requireNonNullElse(failed.getCause(), failed);
       Reason reason = cause instanceof HttpTimeoutException ? Reason.TIMED_OUT : Reason.FAILED;
-      return failure(request, reason, cause.toString());
+      boolean isRefused = cause instanceof ConnectException && cause.getMessage() == null;
+      return Reading.unknown(reason, isRefused ? "no connection" : cause.toString());
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
-      return failure(request, Reason.FAILED, "the monitor is shutting down");
+      return Reading.unknown(Reason.FAILED, "interrupted");
     } finally {
       pending.cancel(true);
     }
-  }
-
-  private static Response failure(HttpRequest request, Reason reason, String detail) {
-    String worker = request.uri().getAuthority();
-    return new Response(
-        false, Reading.unknown(reason, "worker [%s]: %s".formatted(worker, detail)));
   }
 
   /**

@@ -1,4 +1,4 @@
-package org.outboxconnect.monitor.connect;
+package org.outboxconnect.monitor.internal.connect;
 
 import java.io.IOException;
 import java.net.http.HttpResponse.BodySubscriber;

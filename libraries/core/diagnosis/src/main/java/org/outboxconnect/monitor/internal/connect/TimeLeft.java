@@ -1,4 +1,4 @@
-package org.outboxconnect.monitor.connect;
+package org.outboxconnect.monitor.internal.connect;
 
 import java.time.Duration;
 
@@ -7,23 +7,25 @@ import java.time.Duration;
  *
  * @param endNanos when it expires, by {@link System#nanoTime}
  */
-record TimeLeft(long endNanos) {
+public record TimeLeft(long endNanos) {
 
-  static TimeLeft of(Duration time) {
+  /** The deadline that expires after the given time. */
+  public static TimeLeft of(Duration time) {
     return new TimeLeft(System.nanoTime() + time.toNanos());
   }
 
   /** The nanoseconds until the deadline; never negative. */
-  long nanos() {
+  public long nanos() {
     return Math.max(0, endNanos - System.nanoTime());
   }
 
-  boolean isOver() {
+  /** Whether the deadline has expired. */
+  public boolean isOver() {
     return nanos() == 0;
   }
 
   /** The earlier of this deadline and {@code time} from now. */
-  TimeLeft atMost(Duration time) {
+  public TimeLeft atMost(Duration time) {
     long end = System.nanoTime() + time.toNanos();
     return end - endNanos < 0 ? new TimeLeft(end) : this;
   }

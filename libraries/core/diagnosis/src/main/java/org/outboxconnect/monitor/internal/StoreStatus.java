@@ -1,0 +1,42 @@
+package org.outboxconnect.monitor.internal;
+
+import java.util.List;
+import org.outboxconnect.monitor.sample.RelayStatus;
+import org.outboxconnect.monitor.sample.WaitingRows;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+import org.outboxconnect.storeadmin.ParkedEvents;
+
+/** Converts what a store's administrative interface reports into the input of the rules. */
+public final class StoreStatus {
+
+  private StoreStatus() {}
+
+  /**
+   * Converts the status of one outbox. The result has no slots, problem or gap, which only
+   * PostgreSQL has, and which that interface reports as findings of its own.
+   */
+  public static RelayStatus of(String table, OutboxAdmin.Status status) {
+    OutboxAdmin.Relay relay = status.relay();
+    ParkedEvents.Parked parked = status.oldestParked();
+    return new RelayStatus(
+        "",
+        table,
+        relay.kind(),
+        List.of(),
+        false,
+        status.oldestAge(),
+        relay.reportsProgress() ? status.delay() : null,
+        null,
+        WaitingRows.NONE,
+        new RelayStatus.Parked(
+            status.parked(),
+            parked == null ? "" : parked.id(),
+            parked == null ? "" : parked.reason()),
+        new RelayStatus.Errors(status.publishErrors(), status.lastError(), status.lastErrorAge()),
+        relay.quarantined(),
+        null,
+        null,
+        null,
+        status.instances().stream().map(Object::toString).toList());
+  }
+}

@@ -1,0 +1,87 @@
+package org.outboxconnect.monitor.verdict;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.sample.RelayStatus;
+
+/**
+ * The monitor's rules that need only the status of one outbox, and neither its slots nor any
+ * history. {@code outboxctl} and the Spring Boot starter apply them to the status that they have
+ * read on their own connection. This class is not part of the public API.
+ */
+public final class StatusRules {
+
+  private final RelayStatus status;
+  private final EventRules events;
+
+  /** Prepares to diagnose an outbox at the default thresholds. */
+  public StatusRules(RelayStatus status) {
+    this.status = status;
+    this.events = new EventRules(status, Thresholds.DEFAULTS, Commands.UNKNOWN);
+  }
+
+  /** Returns everything that these rules find. */
+  public List<Diagnosis> all() {
+    return Stream.of(noRelay(), late(null), parked(), events.errors(), quarantined())
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  /** Diagnoses a polled outbox that nothing polls. */
+  public Optional<Diagnosis> noRelay() {
+    return DelayRules.noRelay(status);
+  }
+
+  /**
+   * Diagnoses a relay that is behind.
+   *
+   * @param limit the longest delay that is fine; null for the default threshold
+   */
+  public Optional<Diagnosis> late(@Nullable Duration limit) {
+    Duration time = status.relayDelay();
+    if (time == null) {
+      return Optional.empty();
+    }
+    // Debezium's own class does not register, and confirms only with the worker's offset flush.
+    Severity byDefault =
+        new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
+    boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;
+    if (!isLate) {
+      return Optional.empty();
+    }
+    DelayRules rules = new DelayRules(time, byDefault.atLeast(Severity.WARNING), Commands.UNKNOWN);
+    return rules
+        .explainedBy(status)
+        .or(
+            () ->
+                Optional.of(rules.behindConnector("the connector is paused, blocked or too slow")));
+  }
+
+  /** Diagnoses parked events. */
+  public Optional<Diagnosis> parked() {
+    return events.parked();
+  }
+
+  /** Diagnoses quarantined events. */
+  public Optional<Diagnosis> quarantined() {
+    return events.quarantined();
+  }
+
+  /**
+   * Describes the last publish error, if an event that still waits is older than it. If the delay
+   * is unknown, a recent error counts.
+   */
+  public Optional<Diagnosis> blockingError() {
+    Duration age = status.errors().age();
+    Duration waited = status.relayDelay();
+    if (waited == null) {
+      return events.errors();
+    }
+    return age != null && age.compareTo(waited) < 0
+        ? Optional.of(events.lastError(age))
+        : Optional.empty();
+  }
+}

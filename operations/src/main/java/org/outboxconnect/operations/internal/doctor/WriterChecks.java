@@ -1,0 +1,69 @@
+package org.outboxconnect.operations.internal.doctor;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.operations.internal.server.Registry;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
+
+/**
+ * Finds write functions that differ from what the schema would generate now. A migration leaves
+ * them so if another role owns their outbox, or if a function of the user's has one of their names.
+ */
+record WriterChecks(PostgresDatabase database, Report report) {
+
+  /**
+   * Generates the write functions of an outbox. This runs DDL only for a function that would
+   * change, so in a read-only transaction it fails exactly if one is outdated.
+   */
+  private static final String GENERATE =
+      "SELECT outbox_generate_writers(entry) FROM outbox_registry AS entry WHERE outbox_table = ?::regclass AND outbox_is_outbox(outbox_table)";
+
+  private static final String READ_ONLY = "25006";
+  private static final String NAME_TAKEN = "42723";
+
+  void run(List<String> outboxes) throws SQLException {
+    if (new PostgresAdmin(database).isOutdated()) {
+      return; // the upgrade regenerates them, and an older generator always runs DDL
+    }
+    for (String outbox : outboxes) {
+      try {
+        generateReadOnly(outbox);
+      } catch (SQLException failure) {
+        if (READ_ONLY.equals(failure.getSQLState())) {
+          advise(outbox, "");
+        } else if (NAME_TAKEN.equals(failure.getSQLState())) {
+          advise(
+              outbox,
+              " A function of another origin has one of their names; the error of the following call names it.");
+        } else {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  private void generateReadOnly(String outbox) throws SQLException {
+    Connection connection = database.connection();
+    connection.setAutoCommit(false);
+    try {
+      database.execute("SET TRANSACTION READ ONLY");
+      database.execute(GENERATE, outbox);
+    } finally {
+      connection.rollback();
+      connection.setAutoCommit(true);
+    }
+  }
+
+  private void advise(String outbox, String obstacle) throws SQLException {
+    report.advise(
+        "writers-outdated",
+        "The write functions of %s were not regenerated after an upgrade or a change of its table, so they lack those changes.%s [Hint: as the outbox's owner, run `SELECT %s.outbox_regenerate(%s)`]"
+            .formatted(
+                outbox,
+                obstacle,
+                Registry.home(database),
+                database.text("SELECT quote_literal(?::text)", outbox)));
+  }
+}

@@ -1,0 +1,89 @@
+package org.outboxconnect.operations.internal.server;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.internal.StoreStatus;
+import org.outboxconnect.monitor.sample.DeadLetters;
+import org.outboxconnect.monitor.status.Human;
+import org.outboxconnect.monitor.verdict.Commands;
+import org.outboxconnect.monitor.verdict.Diagnosis;
+import org.outboxconnect.monitor.verdict.ServerRules;
+import org.outboxconnect.monitor.verdict.StatusRules;
+import org.outboxconnect.storeadmin.Finding;
+import org.outboxconnect.storeadmin.InboxAdmin;
+import org.outboxconnect.storeadmin.OutboxAdmin;
+
+/**
+ * Selects the monitor's diagnoses that make {@code status} and {@code doctor} exit with 1. Scripts
+ * depend on this selection, so every other diagnosis is only advice; see {@link MonitorView}.
+ */
+public final class Failing {
+
+  private Failing() {}
+
+  /**
+   * Returns the findings for one outbox.
+   *
+   * @param maxDelay the longest delay that is fine; null for the monitor's threshold
+   */
+  public static List<Finding> of(
+      String outbox, OutboxAdmin.Status status, @Nullable Duration maxDelay) {
+    StatusRules rules = new StatusRules(StoreStatus.of(outbox, status));
+    String error =
+        rules.blockingError().isEmpty()
+            ? ""
+            : ". The last publish error was: " + status.lastError();
+    // A problem is the cause of any delay, so it is reported alone.
+    Optional<Diagnosis> late =
+        status.relay().problemCode() != null ? Optional.empty() : rules.late(maxDelay);
+
+    List<Finding> findings = new ArrayList<>(status.relay().findings());
+    rules.noRelay().ifPresent(found -> findings.add(error(outbox, found, "Its events wait")));
+    late.map(
+            found ->
+                new Diagnosis(
+                    found.kind(), found.severity(), found.cause() + error, found.actions()))
+        .ifPresent(found -> findings.add(error(outbox, found, "Events arrive late or not at all")));
+    rules
+        .parked()
+        .ifPresent(
+            found ->
+                findings.add(
+                    error(outbox, found, "They and the later events of their aggregates wait")));
+    rules
+        .quarantined()
+        .ifPresent(
+            found -> findings.add(warning(outbox, found, "Consumers have not received them")));
+    return findings;
+  }
+
+  /** Returns the finding for a consumer that has dead letters. */
+  public static Finding of(InboxAdmin.Backlog backlog) {
+    Diagnosis found =
+        ServerRules.deadLetters(
+            new DeadLetters("", backlog.consumer(), backlog.deadLetters(), backlog.age()),
+            (backlog.isEstimated() ? "at least " : "")
+                + Human.several(backlog.deadLetters(), "event"),
+            Human.time(backlog.age()),
+            Commands.UNKNOWN);
+    return warning(backlog.consumer(), found, "They are not applied");
+  }
+
+  /** Returns the finding for a publish error that holds up an event, which only status has. */
+  public static Optional<Finding> blockingError(String outbox, OutboxAdmin.Status status) {
+    return new StatusRules(StoreStatus.of(outbox, status))
+        .blockingError()
+        .map(found -> warning(outbox, found, "Events wait"));
+  }
+
+  private static Finding error(String subject, Diagnosis found, String impact) {
+    return MonitorView.render(true, subject, found, impact);
+  }
+
+  private static Finding warning(String subject, Diagnosis found, String impact) {
+    return MonitorView.render(false, subject, found, impact);
+  }
+}
