@@ -82,8 +82,6 @@ final class DatabaseChecks {
       List<String> tables = outboxes.stream().map(Outbox::table).toList();
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
-      report.ifPermitted(
-          "The write functions", () -> new WriterChecks(database, report).run(tables));
     }
     String home = Registry.home(database);
     for (String other : database.schemasWith("outbox_registry")) {
@@ -135,6 +133,8 @@ final class DatabaseChecks {
     }
     new GrantChecks(database, report).run(outboxes);
     new AdoptionChecks(database, report).run();
+    report.ifPermitted(
+        "The write functions", () -> new WriterChecks(database, report).run(outboxes));
     return outboxes;
   }
 

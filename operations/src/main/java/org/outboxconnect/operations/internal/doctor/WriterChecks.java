@@ -3,6 +3,7 @@ package org.outboxconnect.operations.internal.doctor;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
@@ -22,12 +23,13 @@ record WriterChecks(PostgresDatabase database, Report report) {
 
   private static final String READ_ONLY = "25006";
   private static final String NAME_TAKEN = "42723";
+  private static final String DENIED = "42501";
 
-  void run(List<String> outboxes) throws SQLException {
+  void run(List<Outbox> outboxes) throws SQLException {
     if (new PostgresAdmin(database).isOutdated()) {
       return; // the upgrade regenerates them, and an older generator always runs DDL
     }
-    for (String outbox : outboxes) {
+    for (String outbox : outboxes.stream().map(Outbox::table).toList()) {
       try {
         generateReadOnly(outbox);
       } catch (SQLException failure) {
@@ -37,8 +39,12 @@ record WriterChecks(PostgresDatabase database, Report report) {
           advise(
               outbox,
               " A function of another origin has one of their names; the error of the following call names it.");
-        } else {
+        } else if (DENIED.equals(failure.getSQLState())) {
           throw failure;
+        } else { // this check is only advice, so its failure must not change the exit code
+          report.unchecked(
+              "The write functions of " + outbox,
+              String.valueOf(failure.getMessage()).lines().findFirst().orElse(""));
         }
       }
     }

@@ -86,7 +86,7 @@ class DoctorIT {
     install("--relay=polling");
     shop.append(1, 3, 1);
     shop.records(shop.topic(), 3);
-    assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines(NO_FINDINGS);
+    assertThat(shop.ctl().run("doctor").exits(0).text()).isEqualToIgnoringNewLines("No findings.");
     String name = shop.name();
 
     shop.rest().stop(name);

@@ -143,7 +143,8 @@ class ParkedIT {
 
     assertThat(owner().run("parked", "list").exits(0).out()).doesNotContain(id);
     assertThat(owner().run("parked", "discard", id, "-y").exits(1).err()).contains("is not parked");
-    assertThat(memberOf("monitor").run("status").exits(1).out()).contains("behind");
+    assertThat(memberOf("monitor").run("status").exits(1).out())
+        .contains("not been published for up to 8 min");
     assertThat(owner().run("uninstall", "-y").exits(1).err())
         .contains("1 event(s) are undelivered");
 
