@@ -51,7 +51,8 @@ class StatusIT {
     JsonNode status = ctl.run("status", "--max-delay", "1s", "-o", "json").exits(1).json();
     assertThat(status.at("/outboxes/0/delay").asDouble()).isGreaterThan(2);
     assertThat(status.at("/consumers/0/dead_letters").asInt()).isEqualTo(1);
-    assertThat(status.get("findings").toString()).contains("is STOPPED", "behind", "dead-lettered");
+    assertThat(status.get("findings").toString())
+        .contains("is STOPPED", "not been published for up to", "dead-lettered");
   }
 
   @Test

@@ -117,7 +117,7 @@ class StoreToolsIT {
           () -> database.admin.outbox("outbox").status().parked() > 0);
       assertThat(outboxctl(1, "status"))
           .contains(
-              "one (64 of 64 buckets)", "are parked", "dead-lettered", "--url mysql://tester@")
+              "one (64 of 64 buckets)", "parked in all", "dead-lettered", "--url mysql://tester@")
           .doesNotContain(SqlDatabaseServer.PASSWORD);
       assertThat(outboxctl(1, "doctor")).contains("relay-delayed");
       int port = FreePorts.next();

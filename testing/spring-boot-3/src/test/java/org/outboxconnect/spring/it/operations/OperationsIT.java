@@ -154,7 +154,7 @@ class OperationsIT {
 
   @Test
   @SoakOnBoot3
-  void should_show_the_findings_and_stay_up_when_no_relay_polls() {
+  void should_show_the_findings_and_stay_up_when_no_relay_polls() throws Exception {
     try (ConfigurableApplicationContext app = Servers.start(App.class, properties)) {
       jdbc.execute("SELECT outbox_set_relay('polling')");
       assertThat(health(app))
