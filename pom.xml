@@ -165,6 +165,7 @@
     <archunit.version>1.5.0</archunit.version>
     <!-- Drives the Chromium of the machine; the browsers of its own that it would like to fetch are not needed. -->
     <playwright.version>1.60.0</playwright.version>
+    <jacoco.version>0.8.14</jacoco.version>
     <jmh.version>1.37</jmh.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <forbiddenapis.version>3.10</forbiddenapis.version>
@@ -1104,6 +1105,52 @@
         <test.fsync>on</test.fsync>
       </properties>
     </profile>
+    <profile>
+      <!-- For scripts/coverage. It adds JaCoCo's agent to the test JVMs, and outbox.coverage makes the embedded stack add it to Connect's workers. -->
+      <id>coverage</id>
+      <properties>
+        <coverage.folder>${outbox.root}/target/coverage</coverage.folder>
+        <test.argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "-Doutbox.coverage=${coverage.folder}" "-javaagent:${coverage.folder}/agent.jar=includes=org.outboxconnect.*,destfile=${coverage.folder}/tests.exec"</test.argLine>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jacoco</id>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <phase>initialize</phase>
+                <inherited>false</inherited>
+                <configuration>
+                  <outputDirectory>${coverage.folder}</outputDirectory>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>org.jacoco</groupId>
+                      <artifactId>org.jacoco.agent</artifactId>
+                      <version>${jacoco.version}</version>
+                      <classifier>runtime</classifier>
+                      <destFileName>agent.jar</destFileName>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.jacoco</groupId>
+                      <artifactId>org.jacoco.cli</artifactId>
+                      <version>${jacoco.version}</version>
+                      <classifier>nodeps</classifier>
+                      <destFileName>cli.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <profile>
       <!-- For .ci/run, and for the module that scripts/check marks. It takes four times as long as compiling. -->
       <id>lint</id>

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A real process of the stack. It ends with {@link #kill()}, {@link #stop(Duration)} or, whatever
@@ -25,11 +26,14 @@ public final class ChildProcess implements AutoCloseable {
   private final String name;
   private final Path logFile;
   private final Process process;
+  private final @Nullable WorkerCoverage coverage;
 
-  private ChildProcess(String name, Path logFile, Process process) {
+  private ChildProcess(
+      String name, Path logFile, Process process, @Nullable WorkerCoverage coverage) {
     this.name = name;
     this.logFile = logFile;
     this.process = process;
+    this.coverage = coverage;
   }
 
   /**
@@ -49,14 +53,17 @@ public final class ChildProcess implements AutoCloseable {
       Map<String, String> environment,
       Path directory,
       Path logFile) {
+    WorkerCoverage coverage = WorkerCoverage.of(command);
     ProcessBuilder builder =
-        new ProcessBuilder(Launcher.dyingWithUs(command))
+        new ProcessBuilder(
+                Launcher.dyingWithUs(coverage == null ? command : coverage.addTo(command)))
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectInput(Path.of("/dev/null").toFile())
             .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()));
     builder.environment().putAll(environment);
-    return JvmEnd.register(() -> new ChildProcess(name, logFile, Launcher.launch(builder)));
+    return JvmEnd.register(
+        () -> new ChildProcess(name, logFile, Launcher.launch(builder), coverage));
   }
 
   /**
@@ -135,6 +142,7 @@ public final class ChildProcess implements AutoCloseable {
    * @return true if it ended by itself
    */
   public boolean stop(Duration deadline) {
+    saveCoverage();
     process.destroy();
     boolean byItself = awaitExit(deadline);
     kill();
@@ -163,10 +171,17 @@ public final class ChildProcess implements AutoCloseable {
 
   /** Sends SIGKILL without waiting; returns all that were hit. */
   List<ProcessHandle> signalKill() {
+    saveCoverage();
     // Taken first: orphans have no parent to find them by.
     List<ProcessHandle> all =
         Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
     all.forEach(ProcessHandle::destroyForcibly);
     return all;
+  }
+
+  private void saveCoverage() {
+    if (coverage != null && process.isAlive()) {
+      coverage.save();
+    }
   }
 }
