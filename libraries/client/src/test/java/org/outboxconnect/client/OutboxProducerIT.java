@@ -4,11 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -91,6 +94,54 @@ class OutboxProducerIT {
       }
     }
     assertThat(database.query("SELECT id FROM outbox")).isEmpty();
+  }
+
+  @Test
+  void should_roll_back_when_a_send_fails_on_the_connection_of_a_handler() throws Exception {
+    assertFailedSendRollsBack(connection -> HandlerConnection.of(connection, "apply a message"));
+  }
+
+  @Test
+  void should_roll_back_when_a_send_fails_and_the_pool_refuses_to_abort() throws Exception {
+    assertFailedSendRollsBack(connection -> refusing(connection, "abort"));
+  }
+
+  @Test
+  void should_say_not_to_commit_when_the_pool_refuses_both_rollback_and_abort() throws Exception {
+    try (Connection connection = database.begin()) {
+      assertThat(SqlRefusal.rollBack(refusing(connection, "rollback|abort")))
+          .contains("could not be rolled back", "do not commit it");
+    }
+  }
+
+  /** The writer refuses the second record itself, so the server does not abort the transaction. */
+  private void assertFailedSendRollsBack(UnaryOperator<Connection> wrapper) throws Exception {
+    try (Connection connection = database.begin()) {
+      Producer<Long, String> producer = producerOn(wrapper.apply(connection));
+      producer.send(new ProducerRecord<>("orders", 1L, "first")).get();
+
+      assertThatThrownBy(producer.send(new ProducerRecord<>("not a topic", 1L, "second"))::get)
+          .hasMessageContaining("invalid or reserved by Kafka");
+
+      connection.commit();
+    }
+    assertThat(database.query("SELECT id FROM outbox")).isEmpty();
+  }
+
+  /** A pool's connection that hides the driver's, and refuses the methods that match. */
+  private static Connection refusing(Connection connection, String methods) {
+    InvocationHandler pool =
+        (proxy, method, arguments) -> {
+          if (method.getName().matches(methods)) {
+            throw new SQLException("The pool refuses " + method.getName());
+          }
+          return method.getName().equals("unwrap") && arguments[0] == Connection.class
+              ? proxy
+              : method.invoke(connection, arguments);
+        };
+    return (Connection)
+        Proxy.newProxyInstance(
+            OutboxProducerIT.class.getClassLoader(), new Class<?>[] {Connection.class}, pool);
   }
 
   @Test
