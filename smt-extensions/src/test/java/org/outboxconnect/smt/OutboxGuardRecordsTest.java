@@ -31,6 +31,23 @@ class OutboxGuardRecordsTest {
     }
   }
 
+  /** Only the task of OutboxCdcSource can store an event, and its offsets name their source. */
+  @Test
+  void should_refuse_to_park_when_debeziums_own_connector_has_read_the_event() {
+    OutboxGuard<SourceRecord> guard = guard(Map.of("on.violation", "park"));
+    SourceRecord own = insertAt(Map.of("lsn_proc", 7L, "outbox_source", "outbox/outbox"));
+
+    assertThat(guard.apply(own)).isSameAs(own);
+    assertThatThrownBy(() -> guard.apply(insertAt(Map.of("lsn_proc", 7L))))
+        .isInstanceOf(DataException.class)
+        .hasMessageContainingAll("cannot park events", "use OutboxCdcSource");
+  }
+
+  private static SourceRecord insertAt(Map<String, ?> offset) {
+    SourceRecord insert = anOutboxInsert().build();
+    return new SourceRecord(Map.of(), offset, insert.topic(), insert.valueSchema(), insert.value());
+  }
+
   static Stream<Arguments> uncaptured() {
     return arguments(DebeziumRecords.uncaptured());
   }
