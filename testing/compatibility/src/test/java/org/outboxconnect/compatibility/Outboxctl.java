@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.Map;
+import org.sqlite.JDBC;
 
 /**
  * Runs a packaged outboxctl with only the given environment. Each jar has a class loader of its
@@ -54,9 +55,15 @@ record Outboxctl(Path jar, Map<String, String> environment) {
     }
   }
 
-  private ClassLoader loader() throws IOException {
-    URL[] path = {jar.toUri().toURL()};
-    return LOADERS.computeIfAbsent(
-        jar, unused -> new URLClassLoader(path, ClassLoader.getPlatformClassLoader()));
+  /** Adds SQLite's driver, which a user would put into the folder lib. */
+  private ClassLoader loader() throws IOException, ClassNotFoundException {
+    URL[] path = {
+      jar.toUri().toURL(), JDBC.class.getProtectionDomain().getCodeSource().getLocation()
+    };
+    ClassLoader loader =
+        LOADERS.computeIfAbsent(
+            jar, unused -> new URLClassLoader(path, ClassLoader.getPlatformClassLoader()));
+    Class.forName(JDBC.class.getName(), true, loader); // registers it with DriverManager
+    return loader;
   }
 }

@@ -1,0 +1,199 @@
+package org.outboxconnect.compatibility;
+
+import static java.util.Objects.requireNonNullElse;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.stack.postgres.PostgresServer;
+import org.outboxconnect.stack.process.FreePorts;
+
+/**
+ * The monitor, {@code status} and {@code doctor} must name the same condition in each of the {@link
+ * Situations}. They must also say everything that the tools of the latest release say there, except
+ * what the situation withdraws.
+ */
+@Tag("extended")
+class DiagnosisAgreementIT {
+
+  static final Duration POLL = Duration.ofMillis(50);
+
+  private static final Release RELEASE = Release.LATEST;
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  /** Not the shared server, because situations change its settings and leave a template. */
+  private static PostgresServer server;
+
+  private static LiveMonitor releasedMonitor;
+
+  private Scene scene;
+
+  private record Commands(ToolOutput status, ToolOutput doctor) {
+
+    Outputs with(LiveMonitor.Run monitor) throws Exception {
+      return new Outputs(ToolOutput.of(monitor), status, doctor);
+    }
+  }
+
+  /** The outputs of one version of the three tools. */
+  private record Outputs(ToolOutput monitor, ToolOutput status, ToolOutput doctor) {
+
+    Set<String> facts() {
+      Set<String> all = new TreeSet<>();
+      Stream.of(monitor, status, doctor).forEach(output -> all.addAll(output.facts()));
+      return all;
+    }
+  }
+
+  @BeforeAll
+  static void startServer() throws Exception {
+    RELEASE.assumeBuilt();
+    releasedMonitor = LiveMonitor.released(RELEASE);
+    server = PostgresServer.builder().setting("autovacuum", "off").start(Servers.FOLDER);
+  }
+
+  @AfterAll
+  static void stopServer() {
+    if (server != null) {
+      server.close();
+    }
+  }
+
+  @BeforeEach
+  void createScene(@TempDir Path folder) throws Exception {
+    scene = new Scene(server, folder);
+  }
+
+  @AfterEach
+  void clearScene() throws Exception {
+    scene.clear();
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("org.outboxconnect.compatibility.Situations#all")
+  void should_agree_and_keep_the_released_output_when_in_a_situation(Situation situation)
+      throws Exception {
+    for (Situation.Step step : situation.steps) {
+      step.apply(scene);
+    }
+    Commands before = run(RELEASE.outboxctlJar());
+    Commands now = run(Current.outboxctlJar());
+
+    // The monitors start last, because the commands cause WAL that only one of them might see.
+    try (LiveMonitor.Run released = start(releasedMonitor, situation);
+        LiveMonitor.Run current = start(LiveMonitor.current(), situation)) {
+      // They poll independently, and need several polls for a trend.
+      await()
+          .pollInterval(POLL.multipliedBy(4))
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () -> {
+                situation.meanwhile.apply(scene);
+                assertThat(Math.min(released.polls(), current.polls()))
+                    .as("polls")
+                    .isGreaterThan(1);
+                check(situation, before.with(released), now.with(current));
+              });
+    }
+  }
+
+  private Commands run(Path outboxctlJar) throws Exception {
+    Outboxctl outboxctl = new Outboxctl(outboxctlJar, scene.environment());
+    return new Commands(ToolOutput.of(outboxctl, "status"), ToolOutput.of(outboxctl, "doctor"));
+  }
+
+  private LiveMonitor.Run start(LiveMonitor monitor, Situation situation) throws Exception {
+    return monitor.start(scene.monitorConfiguration(FreePorts.next(), situation.thresholds));
+  }
+
+  private static void check(Situation situation, Outputs earlier, Outputs today) {
+    assertSoftly(
+        softly -> {
+          checkAgreement(softly, situation, today);
+          checkCompatibility(softly, situation, earlier, today);
+        });
+  }
+
+  private static void checkAgreement(SoftAssertions softly, Situation situation, Outputs today) {
+    FindingKind kind = situation.kind;
+    if (kind == null) {
+      checkHealthy(softly, today);
+      return;
+    }
+    softly
+        .assertThat(finds(today.monitor, kind))
+        .as("%s: the monitor names %s in %s", situation, kind.label(), today.monitor.text())
+        .isTrue();
+    softly
+        .assertThat(today.status.text())
+        .as("%s: status names the condition", situation)
+        .containsPattern(situation.statusWords + "|" + kind.runbook());
+    // Advice has no field for its rule, but it links to the runbook.
+    softly
+        .assertThat(
+            today.doctor.has("doctor.findings[%s]".formatted(situation.rule))
+                || today
+                    .doctor
+                    .text()
+                    .contains(requireNonNullElse(situation.doctorWords, kind.runbook())))
+        .as("%s: doctor names %s in %s", situation, situation.rule, today.doctor.text())
+        .isTrue();
+  }
+
+  private static void checkHealthy(SoftAssertions softly, Outputs today) {
+    softly.assertThat(today.facts()).filteredOn(fact -> fact.contains(".findings[")).isEmpty();
+    softly.assertThat(today.status.text() + today.doctor.text()).doesNotContain("docs/runbooks");
+    softly
+        .assertThat(List.of("check=OK", "status.exit=0", "doctor.exit=0"))
+        .allMatch(today.facts()::contains);
+  }
+
+  private static boolean finds(ToolOutput monitor, FindingKind kind) {
+    String series = "metric outbox_finding_severity\\{.*finding=\"%s\".*".formatted(kind.label());
+    return monitor.has("monitor.findings[%s]".formatted(kind.label()))
+        && monitor.facts().stream().anyMatch(fact -> fact.matches(series));
+  }
+
+  private static void checkCompatibility(
+      SoftAssertions softly, Situation situation, Outputs earlier, Outputs today) {
+    if (situation.kind != null) {
+      softly
+          .assertThat(finds(earlier.monitor, situation.kind))
+          .as("%s: the released monitor finds it, in %s", situation, earlier.monitor.text())
+          .isEqualTo(!situation.isNewToMonitor);
+    }
+    Set<String> facts = today.facts();
+    List<String> lost = earlier.facts().stream().filter(fact -> !facts.contains(fact)).toList();
+    softly
+        .assertThat(
+            lost.stream().filter(f -> situation.withdrawn.stream().noneMatch(f::startsWith)))
+        .as("%s: released output that is lost [Hint: add to the output, and keep it]", situation)
+        .isEmpty();
+    softly
+        .assertThat(
+            situation.withdrawn.stream()
+                .filter(start -> lost.stream().noneMatch(fact -> fact.startsWith(start))))
+        .as("%s: declared differences that do not exist", situation)
+        .isEmpty();
+    softly
+        .assertThat(situation.shown.stream().filter(fact -> !facts.contains(fact)))
+        .as("%s: missing output", situation)
+        .isEmpty();
+  }
+}

@@ -1,0 +1,118 @@
+package org.outboxconnect.compatibility;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.outboxconnect.monitor.verdict.FindingKind;
+
+/** A state of an installation, and what the tools must say about it. */
+final class Situation {
+
+  /** Acts on an installation. */
+  interface Step {
+    void apply(Scene scene) throws Exception;
+  }
+
+  final List<Step> steps = new ArrayList<>();
+
+  /** The {@linkplain ToolOutput#facts facts} that the current tools must show. */
+  final List<String> shown = new ArrayList<>();
+
+  /** The beginnings of the released facts that no longer hold. Each must match at least one. */
+  final List<String> withdrawn = new ArrayList<>();
+
+  /** The condition that all tools must name; null if nothing is wrong. */
+  @Nullable FindingKind kind;
+
+  /** A regular expression for that condition in the words of {@code status}. */
+  String statusWords = "";
+
+  /** The name under which {@code doctor} reports it. */
+  String rule = "";
+
+  /** Its words in {@code doctor}, if that prints neither a rule nor a runbook for it. */
+  @Nullable String doctorWords;
+
+  boolean isNewToMonitor;
+  String thresholds = "";
+  Step meanwhile = scene -> {};
+
+  private final String name;
+
+  private Situation(String name, Step installation) {
+    this.name = name;
+    steps.add(installation);
+  }
+
+  static Situation cdc(String name) {
+    return new Situation(name, Scene::installCdc);
+  }
+
+  static Situation oneTable(String name) {
+    return new Situation("one table, " + name, Scene::installOneTable);
+  }
+
+  static Situation sqlite(String name) {
+    return new Situation("SQLite, " + name, Scene::installSqlite);
+  }
+
+  Situation after(Step step) {
+    steps.add(step);
+    return this;
+  }
+
+  Situation after(String... scripts) {
+    return after(scene -> scene.run(scripts));
+  }
+
+  /** Repeats a step while the monitors poll. */
+  Situation repeating(Step step) {
+    meanwhile = step;
+    return this;
+  }
+
+  /** Shortens the time for which the monitors watch a trend, which cannot be backdated. */
+  Situation withThresholds(String entries) {
+    thresholds = entries;
+    return this;
+  }
+
+  Situation is(FindingKind condition, String wordsOfStatus) {
+    kind = condition;
+    statusWords = wordsOfStatus;
+    rule = condition.rule();
+    return this;
+  }
+
+  /** Declares that {@code doctor} has a more specific rule than the catalogue. */
+  Situation withRule(String releasedRule) {
+    rule = releasedRule;
+    return this;
+  }
+
+  Situation withoutRule(String wordsOfDoctor) {
+    doctorWords = wordsOfDoctor;
+    return this;
+  }
+
+  /** Declares that the released monitor does not find the condition. */
+  Situation newToMonitor() {
+    isNewToMonitor = true;
+    return this;
+  }
+
+  Situation showing(String... facts) {
+    shown.addAll(List.of(facts));
+    return this;
+  }
+
+  Situation noLonger(String... beginnings) {
+    withdrawn.addAll(List.of(beginnings));
+    return this;
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

@@ -1,0 +1,235 @@
+package org.outboxconnect.compatibility;
+
+import static org.awaitility.Awaitility.await;
+import static org.outboxconnect.compatibility.Situation.cdc;
+import static org.outboxconnect.compatibility.Situation.oneTable;
+import static org.outboxconnect.compatibility.Situation.sqlite;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.outboxconnect.monitor.verdict.FindingKind;
+
+/** The situations of {@link DiagnosisAgreementIT}. Times are backdated, so that nothing waits. */
+final class Situations {
+
+  private static final String DROP_SLOT = "SELECT pg_drop_replication_slot('outbox')";
+  private static final String WRITE = "SELECT outbox_write('order', '1', 'Placed', '{}')";
+
+  /** What outboxctl 0.7.0 says about the one-table setup and its preset, which it does not know. */
+  private static final String[] NOT_INSTALLED = {
+    "status.error", "doctor.findings[not-installed]", "doctor.findings[tables-not-limited]"
+  };
+
+  private Situations() {}
+
+  static Stream<Situation> all() {
+    return Stream.of(healthy(), events(), slots(), servers(), connectors(), polling())
+        .flatMap(List::stream);
+  }
+
+  private static List<Situation> healthy() {
+    return List.of(
+        cdc("healthy")
+            .showing(
+                "metric outbox_alert_deliveries_total{webhook=\"chat\"}",
+                "metric outbox_alert_delivery_failures_total{webhook=\"chat\"}"),
+        sqlite("healthy"),
+        oneTable("healthy").noLonger(NOT_INSTALLED).noLonger("status.exit=1", "doctor.exit=1"));
+  }
+
+  private static List<Situation> events() {
+    return List.of(
+        cdc("relay behind")
+            .after(behind("10 minutes"))
+            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "relay is 10m.* behind"),
+        cdc("publish error ten seconds ago")
+            .after(
+                "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'")
+            .is(FindingKind.PUBLISH_ERRORS, "TimeoutException")
+            .showing("status.exit=0", "doctor.exit=0"),
+        cdc("parked event")
+            .after(
+                """
+                INSERT INTO outbox_held (slot_name, place, outbox_table, event_id, lsn, committed_at, topic, state, reason,
+                  attempts, column_names, column_types, column_texts, bytes)
+                VALUES ('outbox', 1, 'outbox', gen_random_uuid(), pg_current_wal_lsn(), now(), 'order.events', 'parked',
+                  'RecordTooLargeException', 1, '{}', '{}', '{}', 0)
+                """)
+            .is(FindingKind.EVENTS_PARKED, "are parked"),
+        cdc("quarantined events")
+            .after("UPDATE outbox_registry SET quarantined_events = 2")
+            .is(FindingKind.EVENTS_QUARANTINED, "are quarantined"),
+        cdc("dead letter")
+            .after(
+                """
+                INSERT INTO inbox_parked (consumer, topic, partition, record_offset, reason, attempts)
+                VALUES ('billing', 'order.events', 0, 0, 'failed', 3)
+                """)
+            .is(FindingKind.DEAD_LETTERS, "dead-lettered"),
+        cdc("possible gap")
+            .after("SELECT outbox_note_gap('outbox', 'the database was restored')")
+            .is(FindingKind.POSSIBLE_GAP, "may have been lost|was restored"),
+        cdc("fallback row of 90 seconds")
+            .after(scene -> leaveFallbackRow(scene, "90 seconds"))
+            .is(FindingKind.FALLBACK_ROWS, "working slot")
+            .showing("status.exit=0", "check=WARNING"),
+        cdc("fallback row of 200 seconds")
+            .after(scene -> leaveFallbackRow(scene, "200 seconds"))
+            .is(FindingKind.FALLBACK_ROWS, "working slot")
+            .showing("status.exit=1", "check=WARNING"));
+  }
+
+  private static List<Situation> slots() {
+    return List.of(
+        cdc("slot missing")
+            .after(Scene::disconnectFromSlot)
+            .after(DROP_SLOT)
+            .is(FindingKind.SLOT_MISSING, "slot .*does not exist"),
+        cdc("slot lost").after(Situations::invalidateSlot).is(FindingKind.SLOT_LOST, "invalidated"),
+        cdc("slot inactive for ten minutes")
+            .after(Scene::disconnectFromSlot)
+            .after(behind("10 minutes"))
+            .is(FindingKind.NO_CONSUMER, "(?i)no connector is (reading|connected to) the slot"),
+        cdc("publication without inserts")
+            .after("ALTER PUBLICATION outbox SET (publish = 'update')")
+            .is(FindingKind.PUBLICATION_WRONG, "does not publish all inserts"),
+        cdc("publication without the heartbeat table")
+            .after("ALTER PUBLICATION outbox DROP TABLE outbox_heartbeat")
+            .is(FindingKind.NEEDS_REPAIR, "lacks outbox_heartbeat"),
+        oneTable("slot inactive")
+            .after(Scene::disconnectFromSlot)
+            .withThresholds("inactive-warning: 1s")
+            .is(FindingKind.NO_CONSUMER, "no connector is reading the slot")
+            .noLonger(NOT_INSTALLED),
+        oneTable("slot missing")
+            .after(Scene::disconnectFromSlot)
+            .after(DROP_SLOT)
+            .is(FindingKind.SLOT_MISSING, "slot does not exist")
+            .newToMonitor()
+            .noLonger(NOT_INSTALLED)
+            .noLonger("check=OK")
+            .showing("check=CRITICAL"));
+  }
+
+  private static List<Situation> servers() {
+    return List.of(
+        cdc("only synchronous standby down")
+            .after(scene -> scene.set("synchronous_standby_names", "replica"))
+            .is(FindingKind.STANDBY_BLOCKS_COMMITS, "synchronous_standby_names")
+            .withoutRule("too few of those standbys are streaming")
+            .newToMonitor()
+            .noLonger("check=OK")
+            .showing("status.exit=1", "doctor.exit=0", "check=CRITICAL"),
+        cdc("standby that holds the slot back")
+            .after("SELECT pg_create_physical_replication_slot('replica', true)")
+            .after(scene -> scene.set("synchronized_standby_slots", "replica"))
+            .after(WRITE)
+            .withThresholds("confirm-flat: 2s, waiting-warning: 1m")
+            .is(FindingKind.LAGGING, "slot waits for .replica.")
+            .withRule("standby-blocks-slot"),
+        cdc("long transaction near the slot's limit")
+            .after(Situations::pinWal)
+            .repeating(Scene::beat)
+            .withThresholds("confirm-flat: 2s, waiting-warning: 1m, transaction-warning: 2s")
+            .is(FindingKind.TRANSACTION_PINNED, "nightly-import"));
+  }
+
+  private static List<Situation> connectors() {
+    return List.of(
+        cdc("connector paused")
+            .after(scene -> scene.connect.setStates("PAUSED", "PAUSED"))
+            .is(FindingKind.CONNECTOR_STOPPED, "is PAUSED"),
+        cdc("connector unassigned")
+            .after(scene -> scene.connect.setStates("UNASSIGNED", "UNASSIGNED"))
+            .after(Scene::disconnectFromSlot)
+            .is(FindingKind.CONNECTOR_STOPPED, "is UNASSIGNED")
+            .newToMonitor()
+            .noLonger("check=OK")
+            .showing("check=WARNING"),
+        cdc("task failed")
+            .after(scene -> scene.connect.setStates("RUNNING", "FAILED"))
+            .after(Scene::disconnectFromSlot)
+            .is(FindingKind.TASK_FAILED, "is FAILED|has failed"),
+        cdc("connector missing")
+            .after(scene -> scene.connect.delete())
+            .after(Scene::disconnectFromSlot)
+            .is(FindingKind.CONNECTOR_MISSING, "no connector"),
+        cdc("Connect unreachable")
+            .after(scene -> scene.connect.stopAnswering())
+            .is(FindingKind.CONNECT_UNREACHABLE, "Cannot reach Kafka Connect")
+            .withoutRule("Cannot reach Kafka Connect")
+            .showing("status.exit=3", "doctor.exit=3"));
+  }
+
+  private static List<Situation> polling() {
+    return List.of(
+        sqlite("idle, and the relay ended ten minutes ago")
+            .after("UPDATE outbox_relay SET expires_at = (unixepoch() - 600) * 1000000")
+            .is(FindingKind.NO_RELAY, "(?i)no relay is polling")
+            .newToMonitor()
+            .noLonger("check=OK", "monitor.servers[].look.outboxes[outbox].severity=ok")
+            .showing("status.exit=1", "check=WARNING"),
+        sqlite("publish error ten seconds ago")
+            .after(
+                "REPLACE INTO outbox_state (id, publish_errors, last_error, last_error_at) VALUES (1, 1, 'TimeoutException', (unixepoch() - 10) * 1000000)")
+            .is(FindingKind.PUBLISH_ERRORS, "TimeoutException")
+            .showing("status.exit=0", "doctor.exit=0"),
+        sqlite("relay behind")
+            .after(
+                """
+                INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at)
+                VALUES ('00000000-0000-0000-0000-000000000002', 'order', '1', 'Placed', '{}', (unixepoch() - 600) * 1000000)
+                """)
+            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "relay is 10m.* behind"),
+        sqlite("index dropped")
+            .after("DROP INDEX outbox_unpublished")
+            .is(FindingKind.SERVER_UNREACHABLE, "outbox_unpublished") // every poll fails
+            .withRule("statement-rejected"));
+  }
+
+  /** Makes the last heartbeat that the relay has delivered this old. */
+  private static String behind(String time) {
+    return """
+    UPDATE outbox_registry SET relay_since = relay_since - interval '%1$s';
+    UPDATE outbox_heartbeat SET beat_at = beat_at - interval '%1$s', acknowledged = acknowledged - interval '%1$s'
+    """
+        .formatted(time);
+  }
+
+  /** Adds the row that a write without a working slot leaves, while the slot works again. */
+  private static void leaveFallbackRow(Scene scene, String age) throws SQLException {
+    scene.run(
+        """
+        WITH kept AS (
+          INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at)
+          VALUES (gen_random_uuid(), 'order', '1', 'Placed', '{}', now() - interval '%s') RETURNING position, id)
+        INSERT INTO outbox_fallback (outbox_table, lsn, position, id, shard_hash, system_identifier)
+        SELECT 'outbox', pg_current_wal_lsn(), position, id, 0, system_identifier FROM kept, pg_control_system()
+        """
+            .formatted(age));
+    scene.beat();
+  }
+
+  private static void invalidateSlot(Scene scene) throws SQLException {
+    scene.disconnectFromSlot();
+    scene.set("max_slot_wal_keep_size", "0");
+    await("the invalidation")
+        .atMost(UpgradeIT.TIMEOUT)
+        .until(
+            () -> {
+              scene.run("SELECT pg_current_xact_id()", "SELECT pg_switch_wal()", "CHECKPOINT");
+              return scene.holds("wal_status = 'lost' FROM pg_replication_slots");
+            });
+  }
+
+  /** Fills five of the six segments that the slot may retain, behind an open transaction. */
+  private static void pinWal(Scene scene) throws SQLException {
+    scene.set("max_slot_wal_keep_size", "96MB");
+    scene.leaveOpen("SET application_name = 'nightly-import'; CREATE TABLE imported AS SELECT 1");
+    for (int segment = 0; segment < 5; segment++) {
+      scene.run("SELECT pg_switch_wal()");
+      scene.beat();
+    }
+  }
+}
