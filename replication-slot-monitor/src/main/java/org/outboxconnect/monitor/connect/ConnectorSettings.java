@@ -1,7 +1,6 @@
 package org.outboxconnect.monitor.connect;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -79,11 +78,6 @@ record ConnectorSettings(ConnectorModel model) {
    * connector.
    */
   @Nullable Capture capture() {
-    return model.isDebezium()
-        ? new Capture(
-            model.settings().entrySet().stream()
-                .filter(setting -> Capture.KEYS.contains(setting.getKey()))
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)))
-        : null;
+    return model.isDebezium() ? Capture.of(model) : null;
   }
 }

@@ -10,6 +10,9 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -291,6 +294,38 @@ class DiscoveryIT {
     } finally {
       setSynchronousStandbys("");
       await("SELECT NOT bool_or(active) FROM pg_replication_slots");
+    }
+  }
+
+  @Test
+  void should_report_a_waiting_commit_when_the_monitors_own_commits_would_not_wait()
+      throws Exception {
+    beat();
+    sql("ALTER ROLE monitor SET synchronous_commit = local");
+    ExecutorService service = Executors.newSingleThreadExecutor();
+    try (Connection connection = DATABASE.server().connect()) {
+      connection.setAutoCommit(false);
+      Sql.ask(connection, "SELECT pg_logical_emit_message(true, 'test', 'x')");
+      setSynchronousStandbys("standby1");
+      try {
+        assertThat(kinds(poll())).doesNotContain(FindingKind.STANDBY_BLOCKS_COMMITS);
+        Future<?> commit =
+            service.submit(
+                () -> {
+                  connection.commit();
+                  return null;
+                });
+        await(
+            "SELECT bool_or(wait_event = 'SyncRep' AND query_start < now() - interval '10 seconds') FROM pg_stat_activity");
+
+        assertThat(kinds(poll())).contains(FindingKind.STANDBY_BLOCKS_COMMITS);
+        assertThat(commit).isNotDone();
+      } finally {
+        setSynchronousStandbys("");
+      }
+    } finally {
+      service.shutdown();
+      sql("ALTER ROLE monitor RESET synchronous_commit");
     }
   }
 

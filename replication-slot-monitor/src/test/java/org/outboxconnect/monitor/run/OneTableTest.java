@@ -83,6 +83,14 @@ class OneTableTest {
   }
 
   @Test
+  void should_not_say_ok_when_the_connector_left_before_the_first_poll() {
+    look.leave();
+
+    assertThat(run(Duration.ofSeconds(30), idle -> {})).contains(FindingKind.STATUS_UNKNOWN);
+    assertThat(status.findings().get(0).cause()).contains("no connector is connected");
+  }
+
+  @Test
   void should_wait_three_minutes_for_a_connected_connector() {
     Consumer<Look> unconfirmed = each -> each.write(10_000).decode().reply().inserted++;
     pollHealthy();

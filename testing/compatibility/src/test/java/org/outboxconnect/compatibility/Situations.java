@@ -42,7 +42,7 @@ final class Situations {
     return List.of(
         cdc("relay behind")
             .after(behind("10 minutes"))
-            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "relay is 10m.* behind"),
+            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
         cdc("publish error ten seconds ago")
             .after(
                 "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now() - interval '10 seconds'")
@@ -117,7 +117,7 @@ final class Situations {
         cdc("only synchronous standby down")
             .after(scene -> scene.set("synchronous_standby_names", "replica"))
             .is(FindingKind.STANDBY_BLOCKS_COMMITS, "synchronous_standby_names")
-            .withoutRule("too few of those standbys are streaming")
+            .withoutRule("The monitor's rules find standby-blocks-commits")
             .newToMonitor()
             .noLonger("check=OK")
             .showing("status.exit=1", "doctor.exit=0", "check=CRITICAL"),
@@ -181,7 +181,7 @@ final class Situations {
                 INSERT INTO outbox (id, aggregate_type, aggregate_id, event_type, payload, created_at)
                 VALUES ('00000000-0000-0000-0000-000000000002', 'order', '1', 'Placed', '{}', (unixepoch() - 600) * 1000000)
                 """)
-            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "relay is 10m.* behind"),
+            .is(FindingKind.OLDEST_UNPUBLISHED_TOO_OLD, "not been published for up to 10 min"),
         sqlite("index dropped")
             .after("DROP INDEX outbox_unpublished")
             .is(FindingKind.SERVER_UNREACHABLE, "outbox_unpublished") // every poll fails

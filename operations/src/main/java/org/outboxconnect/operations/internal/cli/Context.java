@@ -114,6 +114,18 @@ public final class Context implements AutoCloseable {
     }
   }
 
+  /** Whether the outbox's schema has been found, and this role lacks USAGE on it. */
+  boolean lacksUsage() {
+    try {
+      String schema = database == null ? null : database.schemaOffPath();
+      return database != null
+          && schema != null
+          && database.holds("SELECT NOT has_schema_privilege(?::text, 'USAGE')", schema);
+    } catch (SQLException aborted) {
+      return false;
+    }
+  }
+
   /**
    * Whether the store is PostgreSQL, as it is without {@code --url}. This is the only place that
    * decides the kind of store.

@@ -80,6 +80,11 @@ public final class Failures {
                   String.join(", ", SYSTEM_VIEWS),
                   Sql.identifier(context.database().url().user())));
     }
+    if (state.matches("42P01|42883") && hint.isEmpty() && context.lacksUsage()) {
+      return CommandException.refused(
+          message,
+          "this role may not use the outbox's schema. Connect as a member of one of its roles, such as its monitor role for status (docs/guides/security.md#roles)");
+    }
     return CommandException.refused(
         message,
         switch (hint.isEmpty() ? state : "") {

@@ -10,10 +10,12 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.monitor.verdict.FindingKind;
+import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
+import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
@@ -160,10 +162,21 @@ final class DatabaseChecks {
         // Without --production, report it only as advice, so that the exit code stays as in earlier
         // releases.
         findings.remove(found);
-        report.advise(found.rule(), found.message());
+        report.adviseOfAlert(found);
       }
     }
     return findings;
+  }
+
+  /**
+   * Returns the connectors, or none if Connect fails. The check of Connect reports that failure.
+   */
+  private List<Connector> connectorsIfReachable() {
+    try {
+      return context.hasConnect() ? context.selectedConnectors() : List.of();
+    } catch (CommandException reportedLater) {
+      return List.of();
+    }
   }
 
   private void withoutRegistry() throws SQLException {
@@ -176,7 +189,8 @@ final class DatabaseChecks {
           "run `outboxctl install`");
       return;
     }
-    MonitorView monitor = MonitorView.of(context);
+    MonitorView monitor = MonitorView.of(context, connectorsIfReachable());
+    monitor.tablesWithoutSlot().forEach(text -> report.advise("not-installed", text));
     List<String> oneTable = monitor.oneTableOutboxes().stream().map(MonitorView::name).toList();
     if (!monitor.failure().isEmpty()) {
       report.unchecked("The one-table setup", monitor.failure());
@@ -185,7 +199,7 @@ final class DatabaseChecks {
     boolean isAdvice = context.store().inbox().isInstalled();
     for (Finding found : monitor.beyond(oneTable, List.of())) {
       if (isAdvice) {
-        report.advise(found.rule(), found.subject() + ": " + found.message());
+        report.adviseOfAlert(found);
       } else {
         report.add(found);
       }

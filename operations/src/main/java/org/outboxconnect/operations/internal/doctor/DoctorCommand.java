@@ -130,7 +130,7 @@ public final class DoctorCommand extends Subcommand {
    * Adds what only the monitor's rules find. It is advice, so that the exit code stays as in
    * earlier releases.
    */
-  private static void advise(Context context, Report report, List<String> tables) {
+  private void advise(Context context, Report report, List<String> tables) {
     if (tables.isEmpty()) {
       return;
     }
@@ -138,10 +138,10 @@ public final class DoctorCommand extends Subcommand {
     if (!monitor.failure().isEmpty()) {
       report.unchecked("The monitor's rules", monitor.failure());
     }
-    monitor.beyond(tables, report.found()).stream()
+    monitor.beyond(tables, report.found(ignored)).stream()
         .filter(found -> !report.hasAdvice(found.rule()))
         .toList()
-        .forEach(found -> report.advise(found.rule(), found.subject() + ": " + found.message()));
+        .forEach(report::adviseOfAlert);
   }
 
   private boolean checkConnect(Context context, Report report, boolean hasRegistry) {

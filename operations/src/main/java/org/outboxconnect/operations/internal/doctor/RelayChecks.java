@@ -101,7 +101,8 @@ final class RelayChecks {
           "No connector of this cluster "
               + (state.isPolled() ? "polls it" : "reads slot " + String.join(", ", unread)),
           "Its events are not delivered, unless another cluster relays them",
-          "check --connect, or run `outboxctl install --connect URL`");
+          "check --connect, or run `outboxctl install --connect URL%s`%s"
+              .formatted(state.nameOption(), Outbox.SAME_OPTIONS));
     }
     return found;
   }

@@ -42,7 +42,12 @@ final class Report {
       String problem,
       String impact,
       String fix,
-      List<String> aliases) {}
+      List<String> aliases) {
+
+    private boolean isAmong(Set<String> rules) {
+      return rules.contains(rule) || !Collections.disjoint(rules, aliases);
+    }
+  }
 
   /**
    * The name of the rule for parked events that was released for the stores other than PostgreSQL.
@@ -68,6 +73,7 @@ final class Report {
   private final Set<String> unchecked = new LinkedHashSet<>();
   private final Set<String> failed = new LinkedHashSet<>();
   private final Map<String, String> ruleOfAdvice = new LinkedHashMap<>();
+  private final Set<String> alerts = new LinkedHashSet<>();
   private ExitCode failure = ExitCode.OK;
   private boolean hasTrends;
 
@@ -125,13 +131,22 @@ final class Report {
     ruleOfAdvice.put(text, rule);
   }
 
+  /** Adds advice about a condition for which the monitor raises an alert. The summary names it. */
+  void adviseOfAlert(org.outboxconnect.storeadmin.Finding found) {
+    advise(found.rule(), found.subject() + ": " + found.message());
+    alerts.add(found.rule());
+  }
+
   boolean hasAdvice(String rule) {
     return ruleOfAdvice.containsValue(rule);
   }
 
-  /** The findings so far, each under the name that its rule has on PostgreSQL. */
-  List<org.outboxconnect.storeadmin.Finding> found() {
+  /**
+   * The findings so far that are not ignored, each under the name that its rule has on PostgreSQL.
+   */
+  List<org.outboxconnect.storeadmin.Finding> found(Set<String> ignored) {
     return findings.stream()
+        .filter(each -> !each.isAmong(ignored))
         .map(
             each ->
                 new org.outboxconnect.storeadmin.Finding(
@@ -212,13 +227,16 @@ final class Report {
   ExitCode print(Set<String> ignored) {
     List<Diagnosis> shown =
         findings.stream()
-            .filter(
-                found ->
-                    !ignored.contains(found.rule())
-                        && Collections.disjoint(ignored, found.aliases()))
+            .filter(found -> !found.isAmong(ignored))
             .sorted(Comparator.comparing(Diagnosis::severity))
             .toList();
-    ruleOfAdvice.values().removeAll(ignored);
+    ruleOfAdvice
+        .values()
+        .removeIf(
+            rule ->
+                ignored.contains(rule)
+                    || !Collections.disjoint(ignored, ALIASES.getOrDefault(rule, List.of())));
+    alerts.retainAll(ruleOfAdvice.values());
     ruleOfAdvice.keySet().forEach(output::warning);
     output.field("findings", shown);
     output.field("unchecked", Stream.concat(failed.stream(), unchecked.stream()).toList());
@@ -249,6 +267,10 @@ final class Report {
   private void conclude(int count) {
     if (count > 0) {
       output.message("Findings: " + count + ".");
+    } else if (!alerts.isEmpty()) {
+      output.message(
+          "The monitor's rules find %s; see the warnings. They do not change the exit code."
+              .formatted(String.join(", ", alerts)));
     } else if (failed.isEmpty() && !context.hasDatabase()) {
       output.message("No findings, but the database was not checked: add --url.");
     } else if (failed.isEmpty()) {

@@ -30,7 +30,7 @@ final class StoreChecks {
               "database",
               "The database has neither an outbox nor an inbox",
               "Services cannot write or consume events",
-              "check --url, or run `outboxctl install`. If you use the one-table setup, check that it has its publication and a slot of the same name; see docs/guides/one-table.md"));
+              "check --url, or run `outboxctl install`. If you use the one-table setup, do not install, but add --connect; see docs/guides/one-table.md"));
     }
     outboxes.forEach(name -> Failing.of(name, store.outbox(name).status(), null).forEach(findings));
   }

@@ -36,13 +36,12 @@ public final class Failing {
         rules.blockingError().isEmpty()
             ? ""
             : ". The last publish error was: " + status.lastError();
-    // A problem is the cause of any delay, so it is reported alone.
-    Optional<Diagnosis> late =
-        status.relay().problemCode() != null ? Optional.empty() : rules.late(maxDelay);
 
     List<Finding> findings = new ArrayList<>(status.relay().findings());
     rules.noRelay().ifPresent(found -> findings.add(error(outbox, found, "Its events wait")));
-    late.map(
+    rules
+        .late(maxDelay)
+        .map(
             found ->
                 new Diagnosis(
                     found.kind(), found.severity(), found.cause() + error, found.actions()))

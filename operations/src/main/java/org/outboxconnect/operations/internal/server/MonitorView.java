@@ -2,10 +2,14 @@ package org.outboxconnect.operations.internal.server;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.internal.Checkup;
+import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.verdict.Diagnosis;
@@ -34,13 +38,27 @@ public final class MonitorView {
 
   /** Polls the database once. A failure does not throw; see {@link #failure}. */
   public static MonitorView of(Context context) {
+    return of(context, List.of());
+  }
+
+  /** The same, with the connectors that show which slot relays a table of the one-table setup. */
+  public static MonitorView of(Context context, List<Connector> connectors) {
+    Map<String, Capture> captures = new HashMap<>();
+    for (Connector each : connectors) {
+      ConnectorModel model = each.model();
+      if (model.isDebezium()
+          && !ConnectorModel.isReference(model.slot())
+          && ConnectorModel.mayEqual(model.database(), context.database().url().database())) {
+        captures.put(model.slot(), Capture.of(model));
+      }
+    }
     StoreUrl url = context.storeUrl();
     ServerAccess access =
         new ServerAccess(
             preferringPrimary(ServerAccess.withoutReserved(url.url())),
             Objects.toString(url.user(), ""),
             () -> Objects.toString(url.password(), ""));
-    return new MonitorView(Checkup.of(access, context.terminal().clock()));
+    return new MonitorView(Checkup.of(access, captures, context.terminal().clock()));
   }
 
   /** Chooses among several hosts as {@link PostgresDatabase} does. */
@@ -59,6 +77,18 @@ public final class MonitorView {
   /** The outboxes of the one-table setup whose slot is known. */
   public List<OutboxSample> oneTableOutboxes() {
     return outboxes(OutboxSample::isOneTable);
+  }
+
+  /** Describes each table that looks like a one-table outbox, but whose slot is not known. */
+  public List<String> tablesWithoutSlot() {
+    return checkup.value().stream()
+        .flatMap(found -> found.look().sample().discovery().standaloneTables().stream())
+        .filter(table -> outboxes(outbox -> table.isTableOf(outbox.watch())).isEmpty())
+        .map(
+            table ->
+                "Table %s.%s has the columns of the one-table setup, but no slot is known to relay it. [Hint: if you use that setup, add --connect instead of installing anything; the connector's settings name the slot (docs/guides/one-table.md)]"
+                    .formatted(table.schema(), table.table()))
+        .toList();
   }
 
   /** The qualified name of an outbox's table, as the commands print it. */
@@ -86,7 +116,7 @@ public final class MonitorView {
                 shown.stream()
                     .filter(outbox -> isAbout(found, outbox))
                     .limit(1)
-                    .filter(outbox -> !isReported(found.kind(), name(outbox), reported))
+                    .filter(outbox -> !isReported(found.kind(), outbox, reported))
                     .map(outbox -> convert(found, name(outbox))))
         .toList();
   }
@@ -109,25 +139,36 @@ public final class MonitorView {
   }
 
   /**
-   * Whether the command has named this condition. If it has reported why an outbox delivers
-   * nothing, the effects of that would only distract.
+   * Whether the command has named this condition, or its cause. If it has reported why an outbox
+   * delivers nothing, the effects of that would only distract.
    */
-  private boolean isReported(FindingKind kind, String table, Collection<Finding> reported) {
-    return reported.stream()
-        .filter(own -> own.subject().equals(table) || !isOutbox(own.subject()))
-        .anyMatch(
-            own ->
-                own.rule().equals(kind.rule())
-                    || (kind.isAboutDelivery() && isAboutDelivery(own.rule())));
+  private boolean isReported(FindingKind kind, OutboxSample outbox, Collection<Finding> reported) {
+    for (Finding own : reported) {
+      boolean isShared = !isOutbox(own.subject());
+      boolean isAboutThis =
+          own.subject().equals(name(outbox)) || (isShared && belongsTo(outbox, own.subject()));
+      if (own.rule().equals(kind.rule())
+          ? isAboutThis || isShared
+          : isAboutThis && explains(own.rule(), kind)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether a slot or connector is known to belong to this outbox. */
+  private boolean belongsTo(OutboxSample outbox, String subject) {
+    return outboxes(any -> true).size() == 1
+        || outbox.slots().stream().anyMatch(slot -> subject.equals("slot " + slot));
   }
 
   private boolean isOutbox(String subject) {
     return !outboxes(outbox -> name(outbox).equals(subject)).isEmpty();
   }
 
-  private static boolean isAboutDelivery(String rule) {
+  private static boolean explains(String rule, FindingKind effect) {
     return Arrays.stream(FindingKind.values())
-        .anyMatch(kind -> kind.isAboutDelivery() && kind.rule().equals(rule));
+        .anyMatch(cause -> cause.rule().equals(rule) && cause.explains(effect));
   }
 
   private static Finding convert(org.outboxconnect.monitor.status.Finding found, String table) {

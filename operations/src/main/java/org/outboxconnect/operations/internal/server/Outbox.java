@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
@@ -34,6 +35,10 @@ public record Outbox(
     boolean hadSlot,
     boolean retired,
     boolean messages) {
+
+  /** What follows a command that recreates a deleted connector. */
+  public static final String SAME_OPTIONS =
+      "; if it had a connector before, add that one's options, such as --topic-pattern, --preset and --set";
 
   /**
    * Tells whether an outbox accepts binary payloads. It repeats the logic of {@code
@@ -233,5 +238,13 @@ public record Outbox(
   /** The statement that acknowledges the possible gap of an outbox, on any search path. */
   public static String clearGap(PostgresDatabase database, String table) throws SQLException {
     return "SELECT %s.outbox_clear_gap(%s)".formatted(Registry.home(database), Sql.literal(table));
+  }
+
+  /**
+   * The option {@code --name} with which install recreates this outbox's connector; empty for the
+   * default name. Install gives the connector and the slot the same name.
+   */
+  public String nameOption() {
+    return isPolled() || slot().equals("outbox") ? "" : " --name " + TerminalText.shellWord(slot());
   }
 }

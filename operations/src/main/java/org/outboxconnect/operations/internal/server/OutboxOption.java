@@ -47,7 +47,7 @@ public final class OutboxOption {
     if (found.isEmpty()) {
       throw CommandException.refused(
           "The database has no outbox",
-          "check --url, or run outboxctl install. In the one-table setup, only status and doctor apply, and they need its publication and a slot of the same name; see docs/guides/one-table.md");
+          "check --url, or run outboxctl install. In the one-table setup, only status and doctor apply, and they need --connect unless the slot is named after the publication; see docs/guides/one-table.md");
     }
     return found;
   }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
@@ -25,6 +26,7 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.StandbySlots;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreAdmin;
+import org.outboxconnect.storeadmin.StoreAdminException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -83,14 +85,32 @@ public final class StatusCommand extends Subcommand {
   @Override
   protected ExitCode run(Context context) throws SQLException {
     StoreAdmin store = context.store();
-    report.addOutboxes(
-        selected.allBesideInbox(store), limit(), outbox -> List.of(), (outbox, found) -> found);
+    try {
+      report.addOutboxes(
+          selected.allBesideInbox(store), limit(), outbox -> List.of(), (outbox, found) -> found);
+    } catch (StoreAdminException failure) {
+      if (failure.kind() == StoreAdminException.Kind.REFUSED) {
+        warnOfCauses(context, store, failure);
+      }
+      throw failure;
+    }
     report.addInbox(store.inbox());
     store.check().stream().filter(Finding::isError).forEach(report::add);
-    report.addAdvice(poll(context), maxDelay != null);
+    report.addAdvice(poll(context, List.of()), maxDelay != null);
     return report.print(
         context.output(),
         context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
+  }
+
+  /** Prints what doctor would give as the cause of a refused query, such as a missing index. */
+  private static void warnOfCauses(Context context, StoreAdmin store, StoreAdminException failure) {
+    try {
+      Stream.concat(store.check().stream(), store.inspect().stream())
+          .filter(Finding::isError)
+          .forEach(cause -> context.output().warning(cause.subject() + ": " + cause.message()));
+    } catch (StoreAdminException alsoFailed) {
+      failure.addSuppressed(alsoFailed);
+    }
   }
 
   /**
@@ -109,11 +129,10 @@ public final class StatusCommand extends Subcommand {
         (outbox, found) ->
             new StandbySlots(database, Registry.get(database, outbox)).explain(found);
     List<String> homes = selected.isGiven() ? List.of() : database.schemasWith("outbox_registry");
-    MonitorView monitor = poll(context);
-    List<OutboxSample> oneTable =
-        database.schemasWith("outbox_registry").isEmpty() && !selected.isGiven()
-            ? monitor.oneTableOutboxes()
-            : List.of();
+    boolean mayBeOneTable =
+        database.schemasWith("outbox_registry").isEmpty() && !selected.isGiven();
+    MonitorView monitor = mayBeOneTable ? pollForOneTable(context) : poll(context, List.of());
+    List<OutboxSample> oneTable = mayBeOneTable ? monitor.oneTableOutboxes() : List.of();
     for (OutboxSample outbox : oneTable) {
       report.addOneTable(MonitorView.name(outbox), connectors(context, outbox));
       isEmbeddedOnly = false;
@@ -154,8 +173,22 @@ public final class StatusCommand extends Subcommand {
     return code;
   }
 
-  private static MonitorView poll(Context context) {
-    MonitorView monitor = MonitorView.of(context);
+  /** Polls a database without a registry. If a table's slot is unknown, Connect may know it. */
+  private MonitorView pollForOneTable(Context context) {
+    MonitorView monitor = poll(context, List.of());
+    if (!monitor.tablesWithoutSlot().isEmpty() && context.hasConnect()) {
+      try {
+        monitor = poll(context, context.selectedConnectors());
+      } catch (CommandException failure) {
+        context.output().warning(failure.toLine());
+      }
+    }
+    monitor.tablesWithoutSlot().forEach(context.output()::warning);
+    return monitor;
+  }
+
+  private static MonitorView poll(Context context, List<Connector> connectors) {
+    MonitorView monitor = MonitorView.of(context, connectors);
     if (!monitor.failure().isEmpty()) {
       context.output().warning("The monitor's rules were not checked: " + monitor.failure());
     }
@@ -267,7 +300,11 @@ public final class StatusCommand extends Subcommand {
       report.note(
           outbox.table(),
           "no connector relays it",
-          "run `outboxctl install --outbox %s`".formatted(TerminalText.shellWord(outbox.table())));
+          "run `outboxctl install --outbox %s%s`%s"
+              .formatted(
+                  TerminalText.shellWord(outbox.table()),
+                  outbox.nameOption(),
+                  Outbox.SAME_OPTIONS));
     }
     for (Connector each : connectors) {
       if (!each.state().equals("RUNNING")) {

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -34,6 +35,35 @@ class AgreementIT {
     assertThat(ctl().run("status").exits(before).text())
         .contains("TimeoutException", FindingKind.PUBLISH_ERRORS.runbook())
         .doesNotContain("Nothing needs attention");
+  }
+
+  @Test
+  void should_keep_advice_when_the_finding_that_would_explain_it_is_ignored() throws Exception {
+    withSlotThatIsUpToDate();
+    db.run(
+        "UPDATE outbox_registry SET publish_errors = 1, publish_error = 'TimeoutException', publish_error_at = now()");
+
+    assertThat(ctl().run("doctor").exits(1).text())
+        .contains("slot-inactive")
+        .doesNotContain("TimeoutException");
+    assertThat(ctl().run("doctor", "--ignore", "slot-inactive").exits(0).err())
+        .contains("TimeoutException");
+  }
+
+  @Test
+  void should_keep_the_login_and_its_parameters_in_the_commands_of_advice() throws Exception {
+    withSlotThatIsUpToDate();
+    db.run(
+        "SELECT outbox_set_relay('switching')",
+        "SELECT outbox_write('order', '1', 'Placed', '{}')",
+        "UPDATE outbox SET created_at = now() - interval '90 seconds'",
+        "SELECT outbox_set_relay('cdc')");
+    String url = db.url(db.postgres().user(), db.postgres().password()) + "?sslmode=disable";
+
+    assertThat(ctl().run("status", "--url", url).err())
+        .containsPattern(
+            "`outboxctl recover --url [^`]*sslmode=disable&user=%s"
+                .formatted(db.postgres().user()));
   }
 
   @Test
@@ -81,6 +111,50 @@ class AgreementIT {
         .containsPattern("public.outbox +one_table +%s .RUNNING.".formatted(db.name()))
         .contains("Nothing needs attention");
     assertThat(db.ctl().run("doctor").exits(0).out()).contains("No findings", "Trends");
+  }
+
+  @Test
+  void should_find_the_one_table_setup_through_its_connector() throws Exception {
+    createOneTable();
+    db.run(
+        "SELECT pg_create_logical_replication_slot('orders', 'pgoutput')",
+        "CREATE ROLE %s LOGIN REPLICATION PASSWORD '%s'"
+            .formatted(db.name(), Installation.PASSWORD));
+    db.start(
+        db.connector("outbox-one-table.json")
+            .with("database.user", db.name())
+            .with("slot.name", "orders"));
+    db.await("SELECT active FROM pg_replication_slots WHERE slot_name = 'orders'");
+
+    assertThat(ctl().run("status").exits(1).err()).contains("add --connect instead of installing");
+    assertThat(db.ctl().run("status").exits(0).out()).containsPattern("public.outbox +one_table");
+    assertThat(db.ctl().run("doctor").exits(0).text()).doesNotContain("not-installed");
+
+    db.run("ALTER PUBLICATION outbox DROP TABLE outbox");
+    for (String command : List.of("status", "doctor")) {
+      assertThat(db.ctl().run(command).exits(1).out())
+          .contains(FindingKind.PUBLICATION_WRONG.runbook());
+    }
+  }
+
+  @Test
+  void should_name_the_deleted_connector_and_a_missing_privilege() throws Exception {
+    ctl().run("install", "--name", "billing", "--schema", "Bill_Box", "--yes").exits(0);
+    db.run(
+        "SELECT \"Bill_Box\".outbox_set_relay('cdc', outbox => '\"Bill_Box\".outbox')",
+        "CREATE ROLE %s_guest LOGIN PASSWORD 'guest'".formatted(db.name()));
+
+    for (String command : List.of("status", "doctor")) {
+      assertThat(db.ctl().withoutKafka().run(command).exits(1).out())
+          .containsPattern("`outboxctl install [^`]*--name billing`");
+      assertThat(
+              ctl()
+                  .with("OUTBOXCTL_URL", db.url(db.name() + "_guest", "guest"))
+                  .run(command)
+                  .exits(1)
+                  .text())
+          .contains("may not use the outbox's schema");
+    }
   }
 
   @Test

@@ -105,7 +105,7 @@ public record SynchronousStandbys(String setting) {
 
   /** Describes the problem that {@link #lacksStandbys} detects. */
   public String lack() {
-    return "synchronous_standby_names is '%s', and too few of those standbys are streaming"
+    return "synchronous_standby_names is '%s', and too few of those standbys confirm commits"
         .formatted(setting);
   }
 

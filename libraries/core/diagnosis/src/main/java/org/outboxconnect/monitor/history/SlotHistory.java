@@ -27,6 +27,7 @@ public final class SlotHistory {
   private @Nullable Instant recreatedAt;
   private Duration lastSilence = Duration.ZERO;
   private @Nullable Instant lastHalted;
+  private boolean isStartOfAbsenceKnown;
   private final OffsetCheck offset = new OffsetCheck();
 
   TrackedValues marks() {
@@ -55,6 +56,7 @@ public final class SlotHistory {
         SlotPoint.of(now, slot, sample.position(), sample.statisticsOf(slot.name()).orElse(null));
     points.add(point);
     marks.add(sample, slot, point);
+    isStartOfAbsenceKnown |= slot.use().active() || slot.use().inactiveFor() != null;
     if (slot.use().active()) {
       lastSilence = silent();
     } else if (confirmedFlat().compareTo(inactive()) <= 0) {
@@ -114,6 +116,14 @@ public final class SlotHistory {
   /** How long the slot has been inactive; zero while it is active. */
   public Duration inactive() {
     return marks.active.ageIf(false, lastLook);
+  }
+
+  /**
+   * Whether the slot has been inactive since before the first poll, for an unknown time. The server
+   * tells that time only from PostgreSQL 17 on.
+   */
+  public boolean isInactiveForUnknownTime() {
+    return !isStartOfAbsenceKnown;
   }
 
   /** Whether the slot was unused, or its connector paused, during the last {@code window}. */

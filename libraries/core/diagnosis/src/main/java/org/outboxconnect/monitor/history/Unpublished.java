@@ -34,7 +34,8 @@ public final class Unpublished {
     Optional<Duration> kept = outbox.kept().map(WaitingRows::oldest);
     Optional<Duration> behind = behindSlot(outbox, slot);
     return switch (outbox.watch().mode()) {
-      case POLLING, ONE_TABLE -> behind;
+      case POLLING -> behind;
+      case ONE_TABLE -> slot != null && slot.isInactiveForUnknownTime() ? Optional.empty() : behind;
       case RETAINED ->
           behind.map(age -> kept.filter(other -> other.compareTo(age) > 0).orElse(age));
       case TRANSIENT -> Stream.concat(kept.stream(), behind.stream()).max(naturalOrder());

@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.probe.ServerPoller;
+import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
@@ -25,7 +27,8 @@ import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
  * The result of one poll with the monitor's probes and rules, at the default thresholds. There is
- * no history, so no rule about a trend applies.
+ * no history, so no rule about a trend applies. The commands in its actions have no addresses,
+ * because the caller adds its own.
  *
  * @param look what the poll found
  * @param findings everything that is wrong
@@ -34,8 +37,13 @@ public record Checkup(Look look, List<Finding> findings) {
 
   private static final String SERVER = "database";
 
-  /** Polls a database once, on a connection of its own. */
-  public static Reading<Checkup> of(ServerAccess access, InstantSource clock) {
+  /**
+   * Polls a database once, on a connection of its own.
+   *
+   * @param captures what the Debezium connector of each slot captures, as far as that is known
+   */
+  public static Reading<Checkup> of(
+      ServerAccess access, Map<String, Capture> captures, InstantSource clock) {
     ServerHistory history = new ServerHistory();
     Reading<ServerSample> reading;
     try (ServerPoller poller = new ServerPoller(access, List.of(), clock)) {
@@ -46,11 +54,10 @@ public record Checkup(Look look, List<Finding> findings) {
     }
     Assessor assessor =
         new Assessor(
-            new Expectations(Set.of()),
-            Limits.UNKNOWN,
-            Thresholds.DEFAULTS,
-            new Commands(access.location(), null));
-    ServerSample sample = reading.value().orElseThrow();
+            new Expectations(Set.of()), Limits.UNKNOWN, Thresholds.DEFAULTS, Commands.UNKNOWN);
+    ServerSample polled = reading.value().orElseThrow();
+    ServerSample sample =
+        polled.isPostgres() ? new OneTableOutboxes().addTo(polled, captures) : polled;
     Look look =
         new SampleProcessor(slot -> true, assessor, history).process(sample, Duration.ZERO).look();
     return Reading.known(new Checkup(look, findings(look)));

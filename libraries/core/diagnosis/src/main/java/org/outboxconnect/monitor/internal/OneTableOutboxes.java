@@ -1,6 +1,7 @@
 package org.outboxconnect.monitor.internal;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -8,7 +9,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.Capture;
-import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
@@ -24,6 +24,18 @@ final class OneTableOutboxes {
 
   /** Adds the one-table outboxes to a sample that already has its connectors. */
   ServerSample addTo(ServerSample sample) {
+    Map<String, Capture> captures = new HashMap<>();
+    sample
+        .connectors()
+        .forEach(
+            (slot, connector) ->
+                Optional.ofNullable(connector.capture())
+                    .ifPresent(capture -> captures.put(slot, capture)));
+    return addTo(sample, captures);
+  }
+
+  /** The same, given what the Debezium connector of each slot captures. */
+  ServerSample addTo(ServerSample sample, Map<String, Capture> captures) {
     List<OutboxSample> all = new ArrayList<>(sample.outboxes());
     all.removeIf(outbox -> outbox.isOneTable() && mayBeAdopted(outbox, sample));
     List<OutboxWatch> found = new ArrayList<>();
@@ -32,7 +44,7 @@ final class OneTableOutboxes {
         continue;
       }
       Optional<OutboxSample> known =
-          fromConnector(table, sample)
+          fromConnector(table, sample, captures)
               .or(() -> fromSlotName(table, sample))
               .or(() -> remembered(table));
       known.ifPresent(outbox -> found.add(outbox.watch()));
@@ -58,13 +70,13 @@ final class OneTableOutboxes {
    * Publications of other databases can have the same name, so a slot in the table's database comes
    * first, then a missing one, and a slot of another database never counts.
    */
-  private static Optional<OutboxSample> fromConnector(StandaloneTable table, ServerSample sample) {
+  private static Optional<OutboxSample> fromConnector(
+      StandaloneTable table, ServerSample sample, Map<String, Capture> captures) {
     boolean isOnlyTable = sample.discovery().standaloneTables().size() == 1;
     List<OutboxSample> candidates = new ArrayList<>();
-    for (Map.Entry<String, ConnectSample> entry : new TreeMap<>(sample.connectors()).entrySet()) {
-      Capture capture = entry.getValue().capture();
-      if (capture != null
-          && !ConnectorModel.isReference(capture.publication())
+    for (Map.Entry<String, Capture> entry : new TreeMap<>(captures).entrySet()) {
+      Capture capture = entry.getValue();
+      if (!ConnectorModel.isReference(capture.publication())
           && (table.ownPublications().contains(capture.publication())
               || (isOnlyTable && capture.hasOneTableHeartbeat()))) {
         candidates.add(table.relayedBy(entry.getKey(), capture.publication()));

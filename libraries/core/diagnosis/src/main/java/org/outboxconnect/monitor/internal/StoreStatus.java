@@ -12,8 +12,8 @@ public final class StoreStatus {
   private StoreStatus() {}
 
   /**
-   * Converts the status of one outbox. The result has no slots, problem or gap, which only
-   * PostgreSQL has, and which that interface reports as findings of its own.
+   * Converts the status of one outbox. The result has no slots, and no text of a problem or gap,
+   * which only PostgreSQL has, and which that interface reports as findings of its own.
    */
   public static RelayStatus of(String table, OutboxAdmin.Status status) {
     OutboxAdmin.Relay relay = status.relay();
@@ -36,7 +36,7 @@ public final class StoreStatus {
         relay.quarantined(),
         null,
         null,
-        null,
+        relay.problemCode(),
         status.instances().stream().map(Object::toString).toList());
   }
 }

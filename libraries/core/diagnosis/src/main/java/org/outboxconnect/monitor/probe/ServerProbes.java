@@ -57,9 +57,21 @@ final class ServerProbes {
                     new Settings.Value(row.text("setting"), row.textOrNull("unit")))));
   }
 
-  /** Reads whether commits wait, because too few synchronous standbys are streaming. */
+  /**
+   * Reads whether commits wait for synchronous standbys. Either too few are streaming, or a COMMIT
+   * has taken ten seconds and is waiting for them. The second sign covers a standby that is
+   * connected but stuck, and services that wait although the monitor's own role would not.
+   */
   static boolean lacksStandbys(Session session) throws SQLException {
-    return SynchronousStandbys.lacking(session.connection()).isPresent();
+    return SynchronousStandbys.lacking(session.connection()).isPresent()
+        || session.one(
+            """
+      SELECT pg_catalog.current_setting('synchronous_standby_names') <> '' AND EXISTS (
+        SELECT FROM pg_catalog.pg_stat_activity
+        WHERE wait_event = 'SyncRep' AND query ~* '^[[:space:]]*(commit|end)[[:>:]]'
+          AND query_start < clock_timestamp() - interval '10 seconds') AS waits
+      """,
+            row -> row.flag("waits"));
   }
 
   /**
@@ -193,11 +205,12 @@ final class ServerProbes {
 
   /**
    * Writes a transactional message, which a read-only session may do. Returns the LSN of the
-   * message, because a connector can confirm less than the end of its transaction.
+   * message, because a connector can confirm less than the end of its transaction. The commit does
+   * not wait for a synchronous standby, so that a missing one does not stall the poll.
    */
   static Lsn emit(Session session, String prefix, String text) throws SQLException {
     return session.one(
-        "SELECT pg_catalog.pg_logical_emit_message(true, ?, ?) - '0/0'::pg_lsn AS written",
+        "SELECT pg_catalog.pg_logical_emit_message(true, ?, ?) - '0/0'::pg_lsn AS written, pg_catalog.set_config('synchronous_commit', 'local', true)",
         row -> row.lsn("written"),
         prefix,
         text);

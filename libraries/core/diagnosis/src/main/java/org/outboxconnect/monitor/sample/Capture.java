@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
@@ -34,6 +35,14 @@ public record Capture(Map<String, String> settings) {
   /** Copies the map. */
   public Capture {
     settings = Map.copyOf(settings);
+  }
+
+  /** Selects the settings that matter from those of a {@code PostgresConnector}. */
+  public static Capture of(ConnectorModel model) {
+    return new Capture(
+        model.settings().entrySet().stream()
+            .filter(setting -> KEYS.contains(setting.getKey()))
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
   }
 
   /** The publication that the connector reads. */

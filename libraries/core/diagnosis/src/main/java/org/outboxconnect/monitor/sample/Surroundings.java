@@ -14,7 +14,7 @@ import java.util.Map;
  * @param statistics decoding statistics by slot
  * @param archiver what the archiver did
  * @param walDirectory size of its WAL
- * @param lacksStandbys whether commits wait, because too few synchronous standbys are streaming
+ * @param lacksStandbys whether commits wait, because too few synchronous standbys confirm them
  * @param copiesBytes the size of the safety copies in the polled database
  */
 public record Surroundings(

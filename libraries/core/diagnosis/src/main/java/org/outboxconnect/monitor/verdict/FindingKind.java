@@ -126,11 +126,6 @@ public enum FindingKind {
     return ruleName == null ? label().replace('_', '-') : ruleName;
   }
 
-  /** Whether it is a cause or an effect of an outbox that delivers nothing. */
-  public boolean isAboutDelivery() {
-    return CAUSES_FIRST.contains(this);
-  }
-
   /** The name of the Prometheus alert. */
   public String alertName() {
     return alertName;

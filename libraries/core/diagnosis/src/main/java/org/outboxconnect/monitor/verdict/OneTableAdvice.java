@@ -68,7 +68,7 @@ record OneTableAdvice(Commands commands) {
           case PUBLICATION_WRONG ->
               List.of(
                   stop,
-                  "Restore the publication as in schema/one-table/outbox.sql",
+                  "Restore the publication. If it exists, use ALTER PUBLICATION to add the table and to publish inserts; otherwise create it as in schema/one-table/outbox.sql",
                   "If the connector then fails because the publication does not exist, replace the slot (%s)"
                       .formatted(NEW_SLOT),
                   WRITE_AGAIN);

@@ -170,7 +170,14 @@ public record OutboxRules(
     if (outbox.progress().isPresent()) {
       return Optional.empty();
     }
-    if (outbox.isOneTable()) {
+    if (outbox.isOneTable() && estimate == null && disconnected().isPresent()) {
+      return Optional.of(
+          Diagnosis.of(
+              STATUS_UNKNOWN,
+              Severity.INFO,
+              cannotTell + "no connector is connected to the slot",
+              "Unless the connector is restarting, start or resume it"));
+    } else if (outbox.isOneTable()) {
       return when(
           estimate == null,
           STATUS_UNKNOWN,

@@ -141,7 +141,7 @@ public final class ServerRules {
         "Then " + SynchronousStandbys.FIX);
   }
 
-  /** Diagnoses a primary whose commits wait for synchronous standbys that are not streaming. */
+  /** Diagnoses a primary whose commits wait for synchronous standbys that are missing or stuck. */
   public static Optional<Diagnosis> blockedCommits(ServerSample sample) {
     SynchronousStandbys standbys =
         new SynchronousStandbys(

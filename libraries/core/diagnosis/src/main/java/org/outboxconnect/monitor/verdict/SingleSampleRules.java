@@ -20,14 +20,23 @@ public final class SingleSampleRules {
   public static Stream<Diagnosis> of(ServerSample sample, SlotSample slot, Thresholds limits) {
     return slot.isLost()
         ? Stream.empty()
-        : Stream.of(unread(sample, slot), transaction(sample, slot, limits))
+        : Stream.of(unread(sample, slot, limits), transaction(sample, slot, limits))
             .flatMap(Optional::stream);
   }
 
-  /** Only the one-table setup needs this rule, because it has no heartbeats that show a delay. */
-  private static Optional<Diagnosis> unread(ServerSample sample, SlotSample slot) {
+  /**
+   * Reports a slot that no connector reads. A restart looks the same, so the outbox must also be
+   * late, except in the one-table setup, which has no heartbeats that show a delay.
+   */
+  private static Optional<Diagnosis> unread(
+      ServerSample sample, SlotSample slot, Thresholds limits) {
+    boolean isLate =
+        sample.outboxes().stream()
+            .filter(outbox -> outbox.slots().contains(slot.name()))
+            .flatMap(outbox -> Delay.reported(outbox, limits).stream())
+            .anyMatch(delay -> delay.severity(limits) != Severity.OK);
     return OutboxRules.when(
-        sample.isOneTableSlot(slot.name()) && !slot.use().active(),
+        !slot.use().active() && (isLate || sample.isOneTableSlot(slot.name())),
         FindingKind.NO_CONSUMER,
         Severity.WARNING,
         "Events are not being published: no connector is reading the slot",

@@ -36,13 +36,13 @@ public final class StatusRules {
   }
 
   /**
-   * Diagnoses a relay that is behind.
+   * Diagnoses a relay that is behind. A problem is the cause of any delay, so it is reported alone.
    *
    * @param limit the longest delay that is fine; null for the default threshold
    */
   public Optional<Diagnosis> late(@Nullable Duration limit) {
     Duration time = status.relayDelay();
-    if (time == null) {
+    if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
     // Debezium's own class does not register, and confirms only with the worker's offset flush.
