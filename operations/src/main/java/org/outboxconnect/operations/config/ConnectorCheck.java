@@ -80,7 +80,7 @@ public final class ConnectorCheck {
   }
 
   private static void checkRelay(Setup setup) {
-    ChainRules.check(setup); // adds the guard's defaults, which later rules read
+    ChainRules.check(setup); // adds OutboxGuard's defaults, which later rules read
     RouterRules.check(setup);
     if (setup.kind != Kind.POLLING) {
       FilterRules.check(setup);

@@ -98,8 +98,7 @@ final class FilterRules {
             .isPresent();
     String heartbeats = "public.outbox_heartbeat";
     if (setup.isOneTable()) {
-      // Require a table filter only if Debezium creates the publication. Otherwise the publication
-      // of the one-table setup contains only the outbox.
+      // Require a table filter only if Debezium creates the publication. If the setup's SQL script has created the publication, it contains only the outbox table, so no filter is needed.
       if (!filtered && setup.isNot("publication.autocreate.mode", "disabled|no_tables")) {
         setup.error(
             "tables-not-limited",

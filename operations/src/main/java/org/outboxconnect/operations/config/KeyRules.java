@@ -145,8 +145,7 @@ final class KeyRules {
 
   /**
    * Reports misspelt and renamed keys. A misspelt Debezium key is an error for {@code
-   * OutboxCdcSource}, which rejects it. Otherwise it is a warning, and the other rules check the
-   * default value that applies instead.
+   * OutboxCdcSource}, which rejects it. For Debezium's own connector it is only a warning, and the other rules check the default value that applies instead.
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())

@@ -77,7 +77,7 @@ final class Setup {
     defaults.put(key, value);
   }
 
-  /** Whether the table and the records are known to be ours. Otherwise no rule may assume them. */
+  /** Whether the connector is known to use this project's outbox table and record format. If it is not, no rule may assume that table or that format. */
   boolean usesOurSchema() {
     return kind != Kind.DEBEZIUM
         || config.values().stream()
@@ -91,9 +91,7 @@ final class Setup {
 
   /**
    * Whether the connector belongs to the one-table setup: it uses {@code PostgresConnector} with
-   * our SMTs, and nothing of the full installation. A connector without that setup's heartbeat
-   * query counts only if it has no table filter, which the full installation needs for its
-   * heartbeat table.
+   * our SMTs, and nothing of the full installation. A connector that lacks the one-table heartbeat query counts as one-table only if it also has no table filter. A filter suggests the full installation, which needs it to exclude its heartbeat table.
    */
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");

@@ -8,7 +8,7 @@ import org.outboxconnect.contract.internal.connector.Plugin;
 /** Checks the settings of the topics that Connect creates. */
 final class TopicRules {
 
-  /** The bytes that a batch and a request need in addition to those that the guard counts. */
+  /** The bytes that a batch and a request need in addition to those that the SMT {@code OutboxGuard} counts when it checks an event's size. */
   private static final long OVERHEAD = 4_096;
 
   private TopicRules() {}

@@ -19,8 +19,7 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Follows calls and in-process events through a program to where a publish and a database write
- * meet. Each dual write is reported once, in the innermost routine that has both.
+ * Finds dual writes by following calls and in-process events through the scanned program, until it reaches a routine (a method or function) that both publishes a message and writes to the database. Each dual write is reported once, in the innermost routine that does both.
  */
 public final class Analysis {
 
@@ -42,7 +41,7 @@ public final class Analysis {
   }
 
   /**
-   * What a routine or call does for its callers.
+   * The effects of a routine or call that are passed on to its callers.
    *
    * @param publishes the messages that are not reported yet
    * @param notices the sends in exception handlers, and the callbacks of sends, that would share a
@@ -103,8 +102,7 @@ public final class Analysis {
     if (Apis.isQuery(call) && !effects.kinds.contains(Effect.WRITES)) {
       effects.kinds.remove(Effect.MAY_CHANGE);
     }
-    // Detect a call whose only targets are stand-ins, such as a NullProducer. They do not show that
-    // the real client is never called.
+    // Detect a call to a broker client whose only implementations in the scanned code are stand-ins, such as a NullProducer. Such a call can still be a send, because the library's real client may be used at run time.
     boolean onlyStandIns =
         Apis.isBroker(call)
             && !program.types().declares(call.type())
@@ -133,7 +131,7 @@ public final class Analysis {
     return effects;
   }
 
-  /** Adds the messages of the listeners that may get the event. */
+  /** Adds the messages that are published by the listeners that may receive the in-process event raised at this place. */
   private void raise(Place place, Set<Publish> publishes, int depth) {
     Argument event = place.call().argument(0);
     for (Routine listener : program.listeners()) {
@@ -168,7 +166,7 @@ public final class Analysis {
         : Optional.empty();
   }
 
-  /** Applies the call's argument to a message whose event or topic was a parameter. */
+  /** Fills in a message's event or topic from the call's argument, if the called routine takes it as a parameter. Returns empty if the argument's type shows that the listener cannot receive the event. */
   private Optional<Publish> bind(Publish publish, Place place) {
     Argument argument = place.call().argument(publish.parameter());
     if (publish.parameter() < 0) {
@@ -208,8 +206,7 @@ public final class Analysis {
           }
         });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
-      // Pass the send on to the callers, even if it was reported here. Fixing the listener's own
-      // dual write still leaves a gap between the event's transaction and the listener.
+      // This listener runs outside the transaction that raised its event. Pass its send on to the routines that raise the event, even if the send was already reported here. After the listener's own dual write is fixed, a crash between that transaction and the listener can still lose the message.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
           .ifPresent(
@@ -220,7 +217,7 @@ public final class Analysis {
     return effects;
   }
 
-  /** Reports a message if it meets a write here, and otherwise returns it for the callers. */
+  /** Reports a dual write if the routine that publishes the message also changes data. If it does not, returns the message, so that the routine's callers are checked next. */
   private Optional<Publish> pass(
       Place place, Publish inner, List<Call> writes, List<Call> changes) {
     Routine routine = place.routine();

@@ -114,9 +114,7 @@ final class Apis {
   }
 
   /**
-   * Whether a call changes data by what its names say. A function of the project is judged by its
-   * body instead, unless it belongs to a repository, which often hides its writes in a driver or an
-   * ORM.
+   * Whether a call changes data, judging by the names of its method and its receiver. A function whose source was scanned is judged by its body instead. The methods of a repository class are an exception and are always judged by name, because they often hide their writes in a driver or an ORM.
    *
    * @param libraryTypes the types from libraries that the receiver is or extends
    */
@@ -146,8 +144,7 @@ final class Apis {
   }
 
   /**
-   * Whether a call that the scanner cannot follow may change data in a transaction. That includes
-   * any command to an object, because an ORM stores changed entities at the commit.
+   * Whether a call that the scanner cannot follow may change data in a transaction. That includes any call that is made only for its effect on an object, such as a setter, because an ORM stores changed entities at the commit.
    */
   static boolean mayChange(Call call) {
     if (receiverIs(NEVER_STORED, call)
@@ -160,7 +157,7 @@ final class Apis {
         && (is(MAY_WRITE, call.name()) || call.command() || isMapper || receiverIs(STORE, call));
   }
 
-  /** Whether the name promises a query. */
+  /** Whether the method's name, such as {@code findOrder}, suggests that the call changes no stored data. */
   static boolean isQuery(Call call) {
     return is(QUERY, call.name());
   }
@@ -181,8 +178,7 @@ final class Apis {
   }
 
   /**
-   * Whether annotations, including those of the parameters, make a routine a listener of such
-   * events.
+   * Whether a routine listens to in-process events, judging by its name and its annotations, including those of its parameters.
    */
   static boolean listens(String annotations, String name) {
     return LISTENER.matcher(annotations).find() || name.equals("onApplicationEvent");
@@ -198,7 +194,7 @@ final class Apis {
     return type.matches("|Object|Any|Serializable|ApplicationEvent|[A-Z]");
   }
 
-  /** The topic, if {@code outbox.kafka.topics} can capture the send. */
+  /** Returns the call's topic argument, if this is a kind of send that the Spring starter redirects to the outbox when the topic is listed in {@code outbox.kafka.topics}. */
   static Argument topicOf(Call call) {
     return call.name().equals("send")
             && (call.type() + call.receiver())
@@ -232,7 +228,7 @@ final class Apis {
         : Optional.empty();
   }
 
-  /** The scope of the callbacks that are passed to a call, or of a hook with this name. */
+  /** Returns the scope in which code runs, such as in a transaction or after the commit. The code is either a callback that is passed to the named method, or the named method itself if it is a transaction hook such as {@code afterCommit}. */
   static Scope scopeOf(String receiver, String name, Scope outer) {
     String owner = receiver.toLowerCase(Locale.ROOT);
     if (is(AFTER_COMMIT, name)) {

@@ -12,7 +12,7 @@ final class Branch {
     LOOP,
     TRY,
     FINALLY,
-    /** The parent of arms of which at most one runs. */
+    /** A group of alternatives, of which at most one runs. Each alternative, such as an {@code else} block, is an {@link #ARM}. */
     CHOICE,
     ARM
   }
@@ -20,7 +20,7 @@ final class Branch {
   private final @Nullable Branch parent;
   private final Kind kind;
 
-  /** The enclosing block whose remainder does not run after this arm. */
+  /** The enclosing block that this arm jumps out of, for example with {@code return}. The rest of that block does not run after this arm. */
   private @Nullable Branch leaves;
 
   private boolean isHandler;
@@ -60,7 +60,7 @@ final class Branch {
     }
   }
 
-  /** Whether code in this block rules out code that follows it in the other block. */
+  /** Whether running the code in this block means that the code in {@code later}, which comes after it in the source, does not run. */
   boolean excludes(Branch later) {
     boolean runsAnyway =
         later.outwards().anyMatch(each -> each.kind == Kind.FINALLY && !isIn(each));

@@ -10,8 +10,7 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Moves a lambda's calls into the scope in which a helper runs it: after the commit, or on another
- * thread.
+ * Finds the lambdas that are passed to a helper method which runs them after the commit or on another thread. It gives the calls inside such a lambda the matching {@link Scope}.
  */
 final class Callbacks {
 
@@ -87,8 +86,7 @@ final class Callbacks {
   }
 
   /**
-   * Whether the helper's class is a transaction synchronization. Such a class keeps the callbacks
-   * that it does not run at once for its {@code afterCommit}.
+   * Whether the helper's class is a transaction synchronization. If such a class does not run a callback at once, it keeps the callback and runs it in its {@code afterCommit} method.
    */
   private boolean isHook(Routine helper) {
     return Stream.of("afterCommit", "afterCompletion")

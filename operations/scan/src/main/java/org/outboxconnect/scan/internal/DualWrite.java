@@ -4,7 +4,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place that publishes a message which the database's commit does not cover.
+ * A place in the source code that publishes a message, but not atomically with the database's commit.
  *
  * @param confidence {@code finding} for parsed Java, {@code candidate} for a match of patterns or
  *     an event of unknown type
@@ -19,7 +19,7 @@ public record DualWrite(
     String replacement,
     @Nullable String transaction) {
 
-  /** The ways in which a publish and a write meet. */
+  /** The kinds of dual write, by when the message is published relative to the database write. */
   public enum Rule {
     BESIDE_WRITE("A crash between the write and the publish loses one of them."),
     IN_TRANSACTION("The message is sent even if the transaction rolls back."),

@@ -22,9 +22,9 @@ import org.outboxconnect.scan.internal.Routine.Scope;
 final class Findings {
 
   /**
-   * Where a publish meets a change.
+   * A place where the code both publishes a message and changes data.
    *
-   * @param write the nearest database write; null if a transaction stores changed entities
+   * @param write the nearest database write; null if there is no explicit write, as when an ORM stores changed entities at the commit
    */
   record Site(Place place, Publish publish, @Nullable Call write) {
 
@@ -69,8 +69,7 @@ final class Findings {
   }
 
   /**
-   * Records a publish that follows a commit. If no transaction leads to it, it is reported at its
-   * own place.
+   * Records a publish in a hook, which is code that runs after a commit. If the scan finds no transaction that triggers the hook, the dual write is reported at the hook itself.
    */
   void addHook(Place hook) {
     hooks.add(hook);

@@ -27,8 +27,8 @@ final class IndentedBranches {
   /**
    * An open block.
    *
-   * @param header where the calls of its condition run
-   * @param choice the parent of the arms that follow it, such as {@code else}
+   * @param header the branch in which the calls in the block's condition run
+   * @param choice the parent branch that the block shares with the alternatives that follow it, such as an {@code else}
    */
   private record Block(int indent, String code, Branch header, Branch body, Branch choice) {}
 
@@ -95,7 +95,7 @@ final class IndentedBranches {
               : previous.equals("fallthrough");
       return !fallsThrough;
     }
-    // A closing brace on its own line passes the choice on to what follows it.
+    // A closing brace on its own line continues the group of alternatives, so that an else or catch on the next line still joins that group.
     return isWhenEntry(code)
         || code.equals("}")
         || CATCH.matcher(code).matches()

@@ -46,8 +46,7 @@ final class JavaBranches {
         arm = fallsThrough ? arm : choice.child(Kind.ARM);
       }
     } else if (node instanceof TryStmt attempt) {
-      // Treat the try block and its handlers as alternatives. A handler reports or repairs a
-      // failure; it does not announce what the block did.
+      // Treat the try block and its handlers as alternatives. A message that a handler sends reports or repairs a failure. It does not announce what the try block wrote, so the two do not form a dual write.
       blocks.put(attempt.getTryBlock(), choice.child(Kind.ARM).child(Kind.TRY));
       attempt.getCatchClauses().forEach(each -> arm(each, choice, blocks));
       attempt.getFinallyBlock().ifPresent(each -> blocks.put(each, outer.child(Kind.FINALLY)));

@@ -36,7 +36,7 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Reads the calls of one Java method, with what its declarations show of receivers and arguments.
+ * Reads the calls in one Java method. It takes the types and values of their receivers and arguments from the declarations in the source.
  */
 final class JavaCalls {
 
@@ -51,7 +51,7 @@ final class JavaCalls {
   /** The variables that hold an object which the method created. */
   private final Set<String> created = new HashSet<>();
 
-  /** The first index in the routine's calls, and the one after the last, of each callback. */
+  /** For each callback, the range that its calls occupy in {@link Routine#calls}: the index of its first call, and the index after its last call. */
   private final IdentityHashMap<Node, int[]> bodies = new IdentityHashMap<>();
 
   /**
@@ -118,7 +118,7 @@ final class JavaCalls {
     }
   }
 
-  /** The callbacks among a call's arguments, also those in a variable. */
+  /** Returns the callbacks among a call's arguments, including those that are passed through a local variable. */
   List<Routine.Callback> callbacks(NodeWithArguments<?> call, int index) {
     List<Routine.Callback> callbacks = new ArrayList<>();
     for (int i = 0; i < call.getArguments().size(); i++) {
@@ -251,7 +251,7 @@ final class JavaCalls {
     return "";
   }
 
-  /** Whether nothing uses the result. The body of a lambda and a method reference may be either. */
+  /** Whether nothing uses the call's result. For a method reference, and for a call that is the whole body of a lambda, the source does not show this, and the result counts as unused. */
   private static boolean isStatement(Node at) {
     // The node of a method call is its name.
     return at instanceof MethodReferenceExpr

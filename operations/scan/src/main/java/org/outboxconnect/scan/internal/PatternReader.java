@@ -207,8 +207,7 @@ final class PatternReader {
       openRoutine(indent, outer.owner(), method.group(name), line);
       return method.end(name);
     }
-    // A closure counts as part of its function. A request handler is a routine of its own, because
-    // one function defines many of them.
+    // A closure counts as part of the function that contains it. A closure that handles HTTP requests is an exception and becomes a routine of its own, because one function often defines many unrelated handlers.
     Matcher closure = (outer.routine() == null ? CLOSURE : HANDLER).matcher(line);
     if (closure.find() && CLOSURE.matcher(line).find()) {
       openRoutine(indent, outer.owner(), "", line);

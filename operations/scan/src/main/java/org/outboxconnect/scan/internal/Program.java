@@ -112,7 +112,7 @@ final class Program {
     return fitsReceiver && fitsArguments(call, target);
   }
 
-  /** Rules out the overloads that cannot be meant. */
+  /** Whether the call's arguments can match the target's parameters. This rules out the overloads that the call cannot refer to. */
   private boolean fitsArguments(Call call, Routine target) {
     List<String> parameters = target.parameters;
     List<Argument> arguments = call.arguments();

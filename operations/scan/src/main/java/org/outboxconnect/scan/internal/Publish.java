@@ -6,15 +6,15 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * A message that is propagated to callers until one of them also writes the database.
+ * A message that the scanned code sends to a broker. The analysis passes it from the sending routine up to the callers, until it reaches a routine that also writes to the database.
  *
  * @param scope when it is sent, as seen from the current routine
- * @param origin the listener or hook that sends it
+ * @param origin the listener of an in-process event, or the after-commit or asynchronous callback, that sends the message
  * @param event the type that the listener takes; empty for any
  * @param topic the topic of a Spring template, as an {@link Argument#text()}
  * @param parameter the parameter of the current routine that holds the event, or else the topic; -1
  *     for none
- * @param withChange whether it is on one path with a possible change of data
+ * @param withChange whether one run of the code can both send the message and make a call that may change data
  */
 record Publish(
     Kind kind,
@@ -40,8 +40,7 @@ record Publish(
   record Place(Routine routine, Call call) {
 
     /**
-     * Whether the routine itself has begun a transaction around the call, or around the hook that
-     * makes it.
+     * Whether the routine itself has begun a transaction around the call, or around the code that registers the after-commit callback which makes the call.
      */
     boolean isInTransaction() {
       return call.scope() == Scope.TRANSACTION || routine.scope == Scope.TRANSACTION;
@@ -70,8 +69,7 @@ record Publish(
   }
 
   /**
-   * Returns this message after it has passed a listener, or a call that runs separately from the
-   * transaction.
+   * Returns this message with the given place as its origin. That place is a call in a listener, or a call that runs separately from the transaction.
    */
   Publish through(Place place) {
     Scope outer = place.call().scope();

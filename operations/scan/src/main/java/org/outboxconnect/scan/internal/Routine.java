@@ -85,8 +85,8 @@ final class Routine {
    * A lambda, method reference or anonymous class that is an argument of a call.
    *
    * @param receiver the index of that call in {@link #calls}
-   * @param from the index of its own first call
-   * @param to the index after its last one
+   * @param from the index of the callback's first call
+   * @param to the index after the callback's last call
    */
   record Callback(int receiver, int argument, int from, int to) {}
 
@@ -107,7 +107,7 @@ final class Routine {
   /** The types of the in-process events that it listens to. An empty name stands for any event. */
   List<String> events = List.of();
 
-  /** Whether a framework calls it too, as for a request or on a schedule. */
+  /** Whether a framework also calls this routine, for example to handle a request or on a schedule. */
   boolean isEntryPoint;
 
   /** The types of its parameters; null if their number is unknown or variable. */

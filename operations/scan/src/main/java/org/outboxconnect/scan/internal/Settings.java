@@ -43,7 +43,7 @@ final class Settings {
   }
 
   /**
-   * Reads the file if it is an application's configuration. One that is malformed lists no topics.
+   * Reads the file if it is an application's configuration. A malformed file is treated as if it listed no topics.
    */
   void read(String path, String text) throws IOException {
     hasStarter |= BUILD_FILE.matcher(path).matches() && STARTER.matcher(text).find();
@@ -101,8 +101,7 @@ final class Settings {
   }
 
   /**
-   * Whether each application that is closest to a source file has the topic in {@code
-   * outbox.kafka.topics}.
+   * Whether the application of a source file lists the topic in {@code outbox.kafka.topics}. The method uses the configuration that is closest to the file in the directory tree. If several are equally close, all of them must list the topic.
    */
   boolean isOutboxTopic(String topic, String path) {
     List<Map.Entry<String, Map<String, String>>> closest =

@@ -32,7 +32,7 @@ final class Transactions {
   }
 
   /**
-   * A routine that begins the transaction of a call; empty unless every path to the call has one.
+   * Returns a routine that begins the transaction in which a call runs. The result is empty if any path to the call has no transaction.
    */
   Optional<Routine> around(Place place) {
     return around(place, new HashMap<>());

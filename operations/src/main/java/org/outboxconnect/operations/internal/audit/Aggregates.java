@@ -4,8 +4,7 @@ import java.util.Arrays;
 import org.apache.commons.codec.digest.MurmurHash2;
 
 /**
- * Stores the keys of the audited rows, identified by number, and what has been read for each key
- * from its topic so far.
+ * Tracks the aggregates of the audited rows. Each aggregate is a record key in one topic, and is identified by a number. For each aggregate, this class stores what the audit has read from the topic so far.
  */
 final class Aggregates {
 

@@ -147,8 +147,7 @@ public final class AuditCommand extends Subcommand {
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
       boolean confirmed = comparison.dependsOnSlot() && reader.awaitSlots(slotWait);
-      // Read the held events after waiting for the slot, and before reading the topics again. An
-      // event is held before its slot passes it, and stays held until Kafka has it.
+      // Read the held events after waiting for the slot, and before reading the topics again. The relay stores an event as held before the slot advances past it, and keeps it until Kafka has it. In this order, such an event is therefore found either among the held events or in its topic.
       reader.readHeld(comparison::noteHeld);
       if (confirmed) {
         topics.readOn(comparison.topicNames(), comparison::compare);

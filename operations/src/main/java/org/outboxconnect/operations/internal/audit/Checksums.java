@@ -20,9 +20,7 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
 
 /**
- * Computes checksums of a payload and of the headers that a row should give its record. A record
- * can have more headers, from Debezium or other SMTs, so each distinct list of expected names is
- * kept as a numbered shape.
+ * Computes checksums of a payload and of the headers that a row should give its record. A record can have additional headers from Debezium or other SMTs, so the comparison must know which header names a row's checksum covers. Such a list of names is called a shape. Each distinct shape is stored once, and rows refer to it by number.
  */
 final class Checksums {
 
@@ -92,8 +90,7 @@ final class Checksums {
     if (known != null) {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
-      // This limit also keeps a shape's number within a short: the name eventType alone limits the
-      // shapes to 22,223.
+      // This limit also keeps a shape's number within a short. The header name eventType alone adds 9 characters for each shape, so the limit is reached after 22,223 such shapes.
       uncompared++;
       return UNCOMPARED;
     }

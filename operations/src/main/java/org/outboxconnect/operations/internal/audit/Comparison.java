@@ -230,12 +230,12 @@ final class Comparison implements Consumer<Row> {
     return absentRows().findAny().isPresent();
   }
 
-  /** Whether only the slot's position can tell if some absent row is missing or in flight. */
+  /** Whether there is a row without a record for which only the slot's position can tell if the event is missing or still in flight. */
   boolean dependsOnSlot() {
     return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));
   }
 
-  /** Reports the absent rows. */
+  /** Reports the rows whose record has not arrived. */
   void finish(boolean slotHasConfirmed) {
     absentRows()
         .forEach(

@@ -74,7 +74,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
             filter.until()));
   }
 
-  /** Reads one snapshot into a sink that is created for its number of rows. */
+  /** Reads the rows of one pass from a single database snapshot. It counts the rows, calls {@code sinks} with that count to create a consumer, passes each row to the consumer, and returns the consumer. */
   <T extends Consumer<Row>> T read(Part part, IntFunction<T> sinks) throws SQLException {
     Connection connection = database.connection();
     connection.setAutoCommit(false);

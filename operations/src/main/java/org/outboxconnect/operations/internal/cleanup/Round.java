@@ -79,8 +79,7 @@ final class Round {
   }
 
   /**
-   * Sets the output field {@code completed} to the jobs that succeeded. The plan's own list also
-   * has the failed jobs, because they do not stop the plan.
+   * Sets the output field {@code completed} to the jobs that succeeded. This replaces the list that applying the plan has put there. That list also contains the failed jobs, because a job catches its own failure and so does not stop the plan.
    */
   void reportCompleted() {
     output.field("completed", completed);

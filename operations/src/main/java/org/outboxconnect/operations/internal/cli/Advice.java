@@ -23,8 +23,7 @@ final class Advice {
   private final RootCommand root;
 
   /**
-   * The database of this run, once it is used. It supplies {@code --schema} for a schema outside
-   * the search path, which {@code install}, unlike the other commands, needs to be told.
+   * The database of this run, once it is used. If the outbox's schema is outside the search path, this database supplies the value for {@code --schema}. The command {@code install} needs that option, whereas the other commands find the schema by themselves.
    */
   @Nullable PostgresDatabase database;
 

@@ -42,7 +42,7 @@ public final class Output {
     return advice.complete(text, null);
   }
 
-  /** The same for a text about one of several installations, whose schema the commands name. */
+  /** Adds the addresses of this run, and the given schema as {@code --schema}, to the outboxctl commands in a text. Use it for a text about one of several installations. */
   public String advice(String text, @Nullable String schema) {
     return advice.complete(text, schema);
   }

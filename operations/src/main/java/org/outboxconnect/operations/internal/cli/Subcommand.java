@@ -25,8 +25,7 @@ public abstract class Subcommand implements Callable<Integer> {
   protected abstract ExitCode run(Context context) throws Exception;
 
   /**
-   * Does the work of the command on PostgreSQL; by default, it calls {@link #run}. A command
-   * overrides this if it does more there, where there are slots and roles.
+   * Does the work of the command on PostgreSQL; by default, it calls {@link #run}. A command overrides this method if it has additional work on PostgreSQL, which has slots and roles.
    */
   protected ExitCode runOnPostgres(Context context) throws Exception {
     return run(context);

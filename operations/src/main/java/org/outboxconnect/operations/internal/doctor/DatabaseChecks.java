@@ -28,7 +28,7 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Runs the checks that apply to every store, and those of PostgreSQL's slots, grants and adoptions.
+ * Runs the checks that apply to every store, and the PostgreSQL checks of slots, grants and adopted tables. An adopted table is an application's own outbox table whose inserts a trigger forwards to a standard outbox.
  */
 final class DatabaseChecks {
 
@@ -80,7 +80,7 @@ final class DatabaseChecks {
     HardeningChecks hardening = new HardeningChecks(database, report);
     hardening.systemViews(); // first, because the other checks can fail for the same reason
     List<Outbox> outboxes = Registry.all(database);
-    if (database.locate("outbox_bookmarks").isPresent()) { // it came after the inventory
+    if (database.locate("outbox_bookmarks").isPresent()) { // implies outbox_installed_objects()
       List<String> tables = outboxes.stream().map(Outbox::table).toList();
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
@@ -159,8 +159,7 @@ final class DatabaseChecks {
     }
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
-        // Without --production, report it only as advice, so that the exit code stays as in earlier
-        // releases.
+        // Without --production, report it only as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
         findings.remove(found);
         report.adviseOfAlert(found);
       }
@@ -195,7 +194,7 @@ final class DatabaseChecks {
     if (!monitor.failure().isEmpty()) {
       report.unchecked("The one-table setup", monitor.failure());
     }
-    // Beside an inbox, earlier releases overlooked such an outbox and exited with 0.
+    // If the database also has an inbox, report the findings of a one-table outbox only as advice. This keeps the exit code compatible with earlier releases, which overlooked the outbox in such a database and exited with 0.
     boolean isAdvice = context.store().inbox().isInstalled();
     for (Finding found : monitor.beyond(oneTable, List.of())) {
       if (isAdvice) {

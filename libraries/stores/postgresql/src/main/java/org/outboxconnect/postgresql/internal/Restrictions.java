@@ -8,7 +8,7 @@ import org.postgresql.util.ServerErrorMessage;
 
 /**
  * Recognizes the failures that a DBA's restrictions cause, for both the CDC and the polling relay.
- * It uses the names of routines and objects, because the server translates its messages.
+ * It matches the names of server routines and database objects in the error instead of the error's wording, because the server can translate its messages into other languages.
  */
 public final class Restrictions {
 

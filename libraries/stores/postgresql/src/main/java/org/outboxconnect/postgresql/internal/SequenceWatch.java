@@ -8,11 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Detects that positions are being reused. A restarted sequence has a new file, so a restart is
- * detected even after the sequence has passed its previous value. {@code setval} keeps the file,
- * and is detected only while the value is lower than before.
+ * Detects that the sequence of the outbox's {@code position} column was reset, so that positions are being reused. PostgreSQL gives a restarted sequence a new data file, so a restart is detected even after the sequence has passed its previous value. {@code setval} keeps the file, so a reset with it is detected only while the value is lower than before.
  *
- * <p>Its query follows every read, so it also asks whether the WAL is flushed.
+ * <p>The query of this class runs after every read of the outbox anyway, so the same query also checks whether the WAL has been flushed.
  */
 final class SequenceWatch {
 
@@ -60,8 +58,7 @@ final class SequenceWatch {
   }
 
   /**
-   * Whether the WAL was durable up to the LSN of the last {@link #wasReset}. It is always false
-   * with a synchronous standby, which may still lack what is flushed here.
+   * Whether the WAL was durable up to the LSN that was passed to the last call of {@link #wasReset}. The result is always false with a synchronous standby, because the standby may still lack WAL that the primary has flushed.
    */
   boolean isFlushed() {
     return isFlushed;

@@ -10,7 +10,7 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 /** The server and driver settings of a polling relay's connections. */
 public final class SessionOptions {
 
-  /** No lock timeout: reading and marking wait for as long as a lock lasts. */
+  /** Disables the lock timeout, so that reading events and marking them as published wait for as long as a lock lasts. */
   static final String LOCK_TIMEOUT = "0";
 
   private static final int CONNECT_SECONDS = 10;
@@ -19,10 +19,7 @@ public final class SessionOptions {
   private static final int SOCKET_SECONDS = 30;
 
   /**
-   * The settings that every session has. With the keepalives, the server notices a vanished host
-   * within 25 seconds, which frees its locks. Plans are made once, because planning takes five
-   * times as long as reading a few events. They use the index on position, whatever the statistics
-   * say about a table that was empty a minute ago.
+   * The settings of each of the relay's database sessions. With the TCP keepalives, the server notices within 25 seconds that the relay's host has vanished, and then frees that relay's locks. Each query is planned only once, because planning takes five times as long as reading a few events. The {@code enable_*} settings make the plans use the index on position, even if the statistics still describe a table that was empty a minute ago.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE
@@ -65,8 +62,7 @@ public final class SessionOptions {
   }
 
   /**
-   * Applies the server's settings to an open session, which must not be a pooler's. Fails on a
-   * standby.
+   * Applies the server's settings to an open connection, which must not go through a connection pooler. Fails if the server is a standby.
    */
   static void apply(Connection connection, Duration sessionTimeout, String application)
       throws SQLException {
@@ -78,9 +74,7 @@ public final class SessionOptions {
   }
 
   /**
-   * Adds the session timeouts to the fixed settings. They end the session of a frozen host, whose
-   * kernel still answers TCP keepalives, whether the server is waiting for a statement or for the
-   * relay to read a result.
+   * Adds the session timeouts to the fixed settings. Keepalives do not detect a frozen relay, because the kernel of its host still answers them. These timeouts end the database session of such a relay, whether the server is waiting for the next statement or for the relay to read a result.
    */
   private static SessionSettings settings(Duration sessionTimeout) {
     String millis = Long.toString(sessionTimeout.toMillis());

@@ -19,20 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the next rows of a session's buckets.
+ * Finds the next outbox rows in the buckets that a polling relay owns.
  *
- * <p>If an event was committed before another of its aggregate was inserted, it has the smaller
- * position, and each query that sees the later one sees it too. Each query therefore reads all rows
- * that could exist and are not known, in the order of their positions. Held events stay where they
- * are: the queries begin above them.
+ * <p>Suppose that event A was committed before event B of the same aggregate was inserted. A then has the smaller position, and every query that sees B also sees A. To keep that order, each query covers every position at which there can be a row that the relay does not know yet, and reads the rows in the order of their positions. Held events are not moved out of the way. Instead, later queries begin at a position above them.
  */
 final class TableScan {
 
   private static final Logger LOG = LoggerFactory.getLogger(TableScan.class);
 
   /**
-   * The minimum time between two updates of the horizon. An update reads pg_locks, which is too
-   * expensive for every query of a backlog.
+   * The minimum time between two updates of the {@link Horizon}, which is the position up to which no further row can appear. An update reads pg_locks, which is too expensive to do for every query during a backlog.
    */
   private static final long HORIZON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -42,7 +38,7 @@ final class TableScan {
   private final OutboxReader reader;
   private long nextHorizonNanos = System.nanoTime();
 
-  /** The events of unavailable partitions that are not yet settled. SQL cannot recognize them. */
+  /** The events that were skipped because their Kafka partitions are unavailable, and whose positions are still above {@link #settled}. Queries must exclude them one by one, because SQL cannot tell an event's partition. */
   private final List<Event> skipped = new ArrayList<>();
 
   /** The position up to which all rows have been read, and no further row can appear. */
@@ -64,7 +60,7 @@ final class TableScan {
 
   /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    // Events that are held back count too, although no query has returned them.
+    // Advance the horizon if there are rows above the settled position. Events that are held back count as such rows too, although no query has returned them.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
@@ -122,8 +118,7 @@ final class TableScan {
   }
 
   /**
-   * Rewinds, and also resets what has been reached, so that no retry is sent ahead of earlier rows.
-   * Call it when rows that were excluded may be sent.
+   * Rewinds, and also resets the position that {@link #hasReached} compares with, so that a parked event is not retried ahead of earlier rows. Call it when rows that earlier queries excluded may be sent.
    */
   void rescan() {
     rewind();

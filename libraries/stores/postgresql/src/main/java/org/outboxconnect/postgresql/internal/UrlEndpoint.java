@@ -13,7 +13,7 @@ final class UrlEndpoint implements Endpoint {
 
   static final String SCHEME = "jdbc:postgresql:";
 
-  /** What a pool would connect with. */
+  /** The URL, credentials and settings that a connection pool would use to open a connection. */
   record Login(
       String url,
       @Nullable String user,
@@ -37,7 +37,7 @@ final class UrlEndpoint implements Endpoint {
     this.logins = logins;
     this.instance = instance;
     Login login = logins.get();
-    // The driver would log such a URL, and repeat it in its error.
+    // Reject a URL that is malformed or has credentials before the host. The driver would log such a URL, and repeat it in its error message.
     if (login.url().matches("(?s)[^?]*@.*") || Driver.parseURL(login.url(), null) == null) {
       throw new IllegalArgumentException(
           "The relay's database URL is invalid. [Hint: use jdbc:postgresql://host:5432/database, and pass the user and password separately]");

@@ -1,5 +1,5 @@
 /**
- * The PostgreSQL store of the polling engine, and what both relays share to reach the server. Not
+ * The polling relay's access to an outbox in PostgreSQL, and the connection code that the CDC relay and the polling relay share. Not
  * public API.
  */
 @NullMarked

@@ -8,9 +8,9 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * The SQL that identifies events.
+ * Builds the SQL fragments that select events and read the columns that identify them.
  *
- * @param maxBytes a longer aggregate ID is read as null
+ * @param maxBytes the size limit for an aggregate ID; a longer ID is read as null
  */
 record EventColumns(Table outbox, long maxBytes) {
 
@@ -29,7 +29,7 @@ record EventColumns(Table outbox, long maxBytes) {
     return "CASE WHEN %s <= %s THEN %s END".formatted(sql.dialect().bytesOf(column), bytes, column);
   }
 
-  /** What follows FROM to read the unpublished rows by position. */
+  /** Returns the SQL after FROM that reads the unpublished rows through their index on position. */
   String unpublished(Sql sql) {
     return sql.dialect().usingIndex(outbox.toString(), outbox.with("unpublished").name())
         + " WHERE published_at IS NULL";

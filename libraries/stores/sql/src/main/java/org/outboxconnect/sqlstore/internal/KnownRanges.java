@@ -10,8 +10,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Long runs of consecutive positions whose events are in flight. A read that skips them examines a
- * quarter of the rows during a backlog.
+ * Finds long runs of consecutive positions whose events the relay has already read and is still sending, so that a query can skip them. During a backlog, a read that skips these ranges examines only a quarter as many rows.
  */
 final class KnownRanges {
 

@@ -15,9 +15,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Reads by the {@link Lanes}. One statement reads a window of positions above the cursor, including
- * held events. A second one then reads what is not held at or below the cursor: late commits and
- * replays. It therefore sees every predecessor that the first has not.
+ * Chooses the next events in an outbox that has {@link Lanes}. A lane is a value of the indexed column {@code lane}. Each bucket has two lanes: one for its held events, and one for its other unpublished events. <p>The cursor is the position up to which earlier scans have read. The first statement reads a window of positions above the cursor, including held events. A second statement then reads the events at or below the cursor that are not held, which finds late commits and replays. Because it runs later, the second statement sees every earlier event of an aggregate that the first statement has not read.
  */
 final class LaneScan implements Scan {
 
@@ -33,7 +31,7 @@ final class LaneScan implements Scan {
   private final Lanes lanes;
   private final EventColumns columns;
 
-  /** Positions per unpublished event of the session's buckets, which sizes the window. */
+  /** The estimated number of positions for each unpublished event in this relay's buckets. The width of the window is this number times the number of wanted events. */
   private double spread = 1;
 
   LaneScan(Table outbox, EventColumns columns) {
@@ -64,8 +62,7 @@ final class LaneScan implements Scan {
       isCut = late.size() == limit;
     }
     if (isCut && query.buckets().size() == StoreSession.BUCKETS) {
-      // Sort by position, or the first lanes would be sent ahead of the others. This is needed only
-      // once, because windows read the rest.
+      // The limit has cut off a result that was sorted by lane, so the events of the first lanes would be sent ahead of the others. Repeat the query sorted by position. This is needed only once, because the cursor moves back to the end of that result, and the following windows read the rest.
       late = late(sql, query, from, " ORDER BY position", limit);
       long end = late.size() < limit ? from : late.get(limit - 1).event.position();
       return choose(late, query, wanted, START, end, false);
@@ -114,8 +111,7 @@ final class LaneScan implements Scan {
   }
 
   /**
-   * Reads the keys in a window of positions. The owner of all buckets reads one range instead of
-   * 128, and reads a dense range directly from the table.
+   * Reads the keys in a window of positions. A relay that owns all buckets reads a single range of positions instead of one range in each of the 128 lanes. If most positions in that range belong to unpublished events, it reads the range directly from the table instead of through the index of unpublished rows.
    */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {

@@ -9,12 +9,11 @@ import org.outboxconnect.relay.store.Parked;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** The relay's side of {@code <outbox>_parked}. */
+/** Reads and writes the table {@code <outbox>_parked} for the polling relay. */
 record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
 
   /**
-   * Loads the parked events of these buckets that are still unpublished. COALESCE keeps the planner
-   * from starting with all unpublished rows.
+   * Loads the parked events of these buckets that are still unpublished. The query uses COALESCE instead of {@code published_at IS NULL}, so that the planner does not start the join by reading all unpublished rows.
    */
   List<Parked> load(Sql sql, Set<Integer> buckets) throws SQLException {
     return sql.query(

@@ -9,8 +9,7 @@ import org.outboxconnect.sql.internal.Sql;
 /**
  * Chooses the next events, without their content.
  *
- * <p>A lower position can commit later. But once a statement has seen an event, the earlier events
- * of its aggregate have committed, so that statement and every later one can see them.
+ * <p>An event can commit after another event that has a higher position. A scan can still keep the order within an aggregate: once a statement has seen an event, the earlier events of the same aggregate have committed. That statement and every later statement can therefore see them.
  */
 interface Scan {
 
@@ -24,7 +23,7 @@ interface Scan {
    * The result of a scan.
    *
    * @param events in the order of their positions
-   * @param heldBack excluded events that are not yet held
+   * @param heldBack the events that the query excludes because they have to wait, and whose rows are not yet marked as held
    * @param cursor the position up to which the scans have seen all held events
    */
   record Found(List<Event> events, List<Event> heldBack, long cursor, boolean isLast) {}

@@ -14,8 +14,7 @@ import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Claims {@code mysql:}, {@code mariadb:} and JDBC URLs, and data sources whose database has a
- * dialect.
+ * Creates an {@link SqlStore} for {@code mysql:}, {@code mariadb:} and JDBC URLs, and for data sources whose database has an {@code SqlDialect}.
  */
 public final class SqlProvider implements StoreProvider {
 

@@ -24,8 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One lease, with the statements that a relay runs while it holds the lease. It keeps no
- * connection.
+ * A polling relay's access to an SQL outbox for the lifetime of one {@link Lease}, through which the relay owns its buckets. The session runs the relay's statements while the lease lasts. It is not a database session, and keeps no connection of its own.
  */
 final class SqlSession implements StoreSession {
 
@@ -143,8 +142,7 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Marks events as published. A confirmation checks only the lease, because these databases show a
-   * commit only once it is as durable as their settings make it.
+   * Marks events as published. With {@code confirm}, the session must also prove that it still owns its buckets, and that everything it has read is durable. Checking the lease is enough for that, because these databases make a commit visible only once it is as durable as their settings require.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
@@ -190,8 +188,7 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Returns a marker that updates two halves of a batch in parallel, because marking takes the
-   * database longer than all other work.
+   * Returns an object that marks events as published by updating the two halves of a batch in parallel. It does so because marking takes the database longer than all the relay's other work.
    */
   @Override
   public Optional<Marks> openMarks() {
@@ -251,8 +248,7 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Ends the lease. After a failure, it leaves that to the next session, so as not to wait for the
-   * database again.
+   * Ends the lease. If the last database call failed, the next session ends the lease instead, so that closing does not wait for the database again.
    */
   @Override
   public void close() {

@@ -26,8 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The store for an outbox table in an SQL database. Sessions own buckets through lease rows, and
- * mark events in {@code published_at}.
+ * Gives the polling relay access to an outbox table in an SQL database. The relay works through a session ({@link SqlSession}), which owns buckets through the rows of a {@link Lease}, and marks events as published by setting {@code published_at}.
  */
 final class SqlStore implements OutboxStore {
 
@@ -64,14 +63,14 @@ final class SqlStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     boolean hasLanes = check();
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
-    if (rejected.isPresent()) { // writers are not affected, so the application must still start
+    if (rejected.isPresent()) { // transient, so that the application starts; its writers still work
       database.close(); // a corrected global setting applies only to new connections
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
     }
     return new SqlSession(this, hasLanes);
   }
 
-  /** Throws if the outbox is unusable, and returns whether it has its lanes. */
+  /** Throws if the outbox is unusable. Returns whether the outbox has {@link Lanes}, which are the columns and the index that let a relay read only its own buckets and skip held events. */
   boolean check() throws StoreException {
     Installation installation = new Installation(table, false);
     if (!call(sql -> sql.read(installation::isUsable))) {
@@ -89,8 +88,7 @@ final class SqlStore implements OutboxStore {
 
   /**
    * Checks the installation on a writable server. After a switchover, a pool can have many
-   * connections to the former primary. Each failure discards one of them, so it tries several
-   * times.
+   * connections to the former primary. Each failed attempt discards one of those connections, so this method tries several times.
    */
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {
@@ -113,7 +111,7 @@ final class SqlStore implements OutboxStore {
     }
   }
 
-  /** Throws for an error, and logs each lesser risk once. */
+  /** Throws if a finding is an error, and logs each less severe finding once. */
   private void report(List<Finding> findings) throws StoreException {
     for (Finding finding : findings) {
       if (finding.isError()) {
@@ -133,7 +131,7 @@ final class SqlStore implements OutboxStore {
   }
 
   /**
-   * Converts a failure into the engine's exception. An unknown error counts as transient, because a
+   * Converts an SQL failure into the exception that the polling relay handles. An unknown error counts as transient, because a
    * retry cannot lose an event.
    */
   static StoreException failureOf(SQLException error) {

@@ -10,8 +10,7 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
 /**
  * Parses the messages of pgoutput, protocol version 1, for the connector and for {@code outboxctl
- * spill}. A spill stores messages that the connector reads later, so both must see the same in
- * them.
+ * spill}. A spill stores messages that the connector reads later, so both programs must interpret the messages in the same way.
  */
 public final class PgOutput {
 
@@ -65,7 +64,7 @@ public final class PgOutput {
   /** An update, delete, truncate, type or origin. */
   public record Ignored() implements Message {}
 
-  /** The server has sent what this version of the protocol does not have. */
+  /** Thrown if the server sends a kind of message or value that this version of the protocol does not define. */
   public static final class UnexpectedMessageException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
