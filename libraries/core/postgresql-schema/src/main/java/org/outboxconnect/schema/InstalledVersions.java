@@ -58,14 +58,13 @@ final class InstalledVersions {
     candidates.forEach(
         (schema, objects) -> {
           List<SchemaObject> ours = objects.stream().filter(SchemaHistory::knows).toList();
-          // Functions alone are leftovers, and tables alone are somebody's copies.
+          // An installation has both tables and functions. Functions alone are left over from an installation whose tables were dropped, and tables alone are copies that a user has made.
           boolean hasTable =
               ours.stream().map(SchemaObject::name).anyMatch(part.mainTables()::contains);
           boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
             int marked = marked(part, ours);
-            // If the markers show an earlier version, the function that states one is a leftover of
-            // another installation.
+            // Early versions do not state their number, and are recognized by a marker: an object that the version is the first to create. Trust the stated version only if the last marker exists. If it does not, a function that states a version is left over from another installation.
             int version =
                 marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
             versions.put(schema, Math.min(version, part.latest()));

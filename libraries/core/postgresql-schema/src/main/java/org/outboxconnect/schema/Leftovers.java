@@ -11,8 +11,7 @@ import org.outboxconnect.schema.internal.SchemaPart;
 final class Leftovers {
 
   /**
-   * The block that drops the leftovers. A user's function can have the signature of one of ours, so
-   * two private ones must exist to prove leftovers. It does not use CASCADE, so it fails instead of
+   * The block that drops the leftovers. A user's function can have the signature of one of ours, so the block drops nothing unless two of our private functions exist, which proves that there was an installation. The block does not use CASCADE, so it fails instead of
    * dropping anything of the user's.
    */
   private static final String REMOVAL =

@@ -93,7 +93,7 @@ final class MigrationRun {
     int installed = Math.max(reached, enterSchema());
     List<MigrationTransaction> missing = MigrationTransaction.after(installed, part);
     if (isRetry && !missing.isEmpty()) {
-      // Sleep under the advisory lock, so that writers get this pause however many instances retry.
+      // Pause before a retry, so that the writers that the last attempt blocked can continue. The pause holds the advisory lock, so no other instance can start its own attempt meanwhile.
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
     Set<String> raised = Set.of();
@@ -125,7 +125,7 @@ final class MigrationRun {
         return versions.get(home);
       }
     }
-    // CREATE SCHEMA IF NOT EXISTS would need a privilege on the database even if it exists.
+    // Create the schema only if it is missing, which an empty search path shows. CREATE SCHEMA IF NOT EXISTS is not used, because it needs a privilege on the database even if the schema exists.
     if (schema != null && path.isEmpty()) {
       execute("CREATE SCHEMA " + quote(schema) + ";" + CreatedSchema.mark(quote(schema)));
     }

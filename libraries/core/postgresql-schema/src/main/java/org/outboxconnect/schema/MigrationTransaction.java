@@ -10,7 +10,7 @@ import org.outboxconnect.schema.internal.SchemaPart;
  * The migrations that commit together, which take the schema from one version to another.
  *
  * <p>A first installation is one transaction, so that a name clash leaves nothing behind. An
- * upgrade commits each migration, or the locks of one would block writers while the next waits.
+ * upgrade commits each migration separately. In a single transaction, the locks of one migration would keep blocking writers while the next migration waits for its own locks.
  */
 record MigrationTransaction(SchemaScripts part, int from, int to) {
 
@@ -54,7 +54,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
             .toList();
   }
 
-  /** Returns the transaction's SQL, and then the follow-up of each version that it reaches. */
+  /** Returns the transaction's SQL, and then the caller's own SQL ({@code followUp}) for each version that the transaction reaches. */
   List<String> statements(IntFunction<String> followUp) {
     Stream<String> ours =
         from == 0

@@ -8,7 +8,7 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 
-/** Why a slot that is being read retains WAL, and the verdicts of a healthy slot. */
+/** The monitor's rules that explain why a slot retains WAL although it is being read. This class also gives the verdicts for a healthy slot. */
 final class ProgressRules {
 
   static final String CREATE_SLOTS_FIRST =
@@ -142,8 +142,7 @@ final class ProgressRules {
   }
 
   /**
-   * Detects a slot whose reader is falling behind, when no more specific rule applies. Late events
-   * have their own alert, so by themselves they give only severity INFO.
+   * Detects a slot whose reader is falling behind, when no more specific rule applies. If late events are the only symptom, the severity is only INFO, because late events have their own alert.
    */
   static Optional<Judgement> lagging(Situation now) {
     boolean growing =

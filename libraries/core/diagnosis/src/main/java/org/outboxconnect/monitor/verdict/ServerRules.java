@@ -42,8 +42,7 @@ public final class ServerRules {
       @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
     if (failure instanceof Reading.Unknown<?> unknown
         && unknown.reason() == Reading.Reason.NOT_REPLICATING) {
-      // This is also SERVER_UNREACHABLE, because that kind pages on-call, and the alerts that
-      // cannot be confirmed now keep firing while it lasts.
+      // The server answers, but report it as SERVER_UNREACHABLE anyway, for two reasons. That kind of finding pages the person on call. And while that finding lasts, the server's other alerts, which the monitor cannot check at the moment, keep firing.
       return Diagnosis.of(
           SERVER_UNREACHABLE,
           Severity.CRITICAL,

@@ -28,12 +28,12 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param server the sample that contains the slot
  * @param slot the slot
  * @param history the slot's history, ending with this sample
- * @param headroom how much more WAL it can retain
+ * @param headroom how much more WAL the slot can retain
  * @param forecast how long the headroom will last
- * @param stuck whether it is not catching up
+ * @param stuck whether the slot is failing to catch up
  * @param limits the thresholds of the rules
  * @param expectations the slots that should be there
- * @param commands writes the commands for its database and connector
+ * @param commands formats the commands that the advice recommends, for the slot's database and connector
  */
 record Situation(
     ServerSample server,
@@ -86,8 +86,7 @@ record Situation(
   }
 
   /**
-   * Whether the slot belongs to a one-table setup whose connector writes heartbeats. Only the WAL
-   * contains those, and the connector should keep confirming them.
+   * Whether the slot belongs to a one-table setup whose connector writes heartbeats. These heartbeats exist only in the WAL, and a working connector keeps confirming them.
    */
   boolean hasOneTableHeartbeats() {
     return isOneTable()
@@ -116,8 +115,7 @@ record Situation(
   }
 
   /**
-   * Whether WAL has been unconfirmed for longer than an offset flush explains, while the connector
-   * was running.
+   * Whether WAL has been unconfirmed for too long while the connector was running. A short time is normal, because the connector confirms WAL only when Kafka Connect flushes its offsets.
    */
   boolean isUnconfirmed() {
     return reached(history.unconfirmed(), limits.confirmFlat()) && !hasJustResumed();
@@ -146,8 +144,7 @@ record Situation(
   }
 
   /**
-   * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot
-   * past that offset, and the outbox's status reports any other such move as a gap.
+   * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot past that offset. If anything else had moved the slot, the outbox's status would report a possible gap, so this is true only if it reports none.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -159,7 +156,7 @@ record Situation(
 
   /**
    * Whether heartbeats show that this slot's events are late. A sharded outbox reports the delay of
-   * its slowest shard, which may be another slot, so it counts only while this slot is inactive.
+   * its slowest shard, which may use another slot. The delay of such an outbox therefore counts only while this slot is inactive.
    */
   boolean isLate() {
     return outboxes().stream()
@@ -211,7 +208,7 @@ record Situation(
     return Optional.ofNullable(server.connectors().get(slot.name()));
   }
 
-  /** How long a slot must not advance to count as stuck; shorter if the outage budget is small. */
+  /** Returns how long a slot must stand still to count as stuck. The time is shorter if the outage budget is small. That budget is how long the slot's consumer may be down before the slot reaches its WAL limit. */
   static Duration trendWindow(Thresholds limits, Forecast forecast) {
     Double budget = forecast.outageBudgetSeconds();
     if (budget == null || budget / 2 >= limits.trendWindow().toSeconds()) {
@@ -234,7 +231,7 @@ record Situation(
     return isActive() && slot.sender().isHidden();
   }
 
-  /** A draft with the numbers that belong to every judgement. */
+  /** Starts a judgement, which is a rule's result, with the two numbers that every judgement reports: the retained WAL and the unconfirmed WAL. */
   Judgement.Draft draft(FindingKind kind, Severity severity) {
     return withDistances(Judgement.of(kind, severity));
   }

@@ -19,9 +19,9 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * @param sample what was seen; null if the slot isn't there
  * @param absence how long its consumer has been silent or disconnected
  * @param lag age of the WAL that its consumer hasn't confirmed; null if unknown
- * @param headroom how much more it can retain; null if the slot isn't there
- * @param forecast how long that will last; null if the slot isn't there
- * @param judgements its judgements, most severe first; never empty
+ * @param headroom how much more WAL the slot can retain; null if the slot isn't there
+ * @param forecast how long the headroom will last; null if the slot isn't there
+ * @param judgements what the monitor's rules have concluded about the slot, most severe first; never empty
  */
 public record SlotAssessment(
     String slot,

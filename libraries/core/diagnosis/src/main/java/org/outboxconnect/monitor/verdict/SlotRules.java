@@ -29,7 +29,7 @@ final class SlotRules {
 
   private SlotRules() {}
 
-  /** Detects a lost slot. It has no positions, so a lag computed from them would look healthy. */
+  /** Detects a lost slot. A lost slot has no WAL positions, so a rule that computed its lag from those positions would find it healthy. */
   static Optional<Judgement> lost(Situation now) {
     if (!now.slot().isLost()) {
       return Optional.empty();
@@ -93,8 +93,7 @@ final class SlotRules {
   }
 
   /**
-   * Detects a slot whose xmin or catalog_xmin is so old that it holds back vacuum. A lost slot
-   * still shows a horizon, but no longer holds it.
+   * Detects a slot whose xmin or catalog_xmin is so old that it holds back vacuum. A lost slot is ignored: it still shows these values, but does not hold back vacuum.
    */
   static Optional<Judgement> horizon(Situation now) {
     SlotSample.Holds holds = now.slot().holds();
@@ -117,9 +116,7 @@ final class SlotRules {
   }
 
   /**
-   * Detects an unused logical slot on a standby that is not synced from the primary. It is
-   * typically left from when the standby was the primary, and also blocks the sync of the primary's
-   * slot.
+   * Detects an unused logical slot on a standby that is not synced from the primary. Such a slot is typically left over from when the standby was the primary. It retains WAL, and also prevents PostgreSQL from syncing the primary's slot to this standby.
    */
   static Optional<Judgement> orphaned(Situation now) {
     if (!now.server().isStandby()

@@ -36,7 +36,7 @@ public final class StatusRules {
   }
 
   /**
-   * Diagnoses a relay that is behind. A problem is the cause of any delay, so it is reported alone.
+   * Diagnoses a relay that is behind. The result is empty if the outbox's status has a problem code, because that problem is the cause of any delay, and is reported instead.
    *
    * @param limit the longest delay that is fine; null for the default threshold
    */
@@ -45,7 +45,7 @@ public final class StatusRules {
     if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
-    // Debezium's own class does not register, and confirms only with the worker's offset flush.
+    // The relay "unknown" is allowed a longer delay. It can be Debezium's own connector class, which does not enter itself in the registry, and which confirms WAL only when the worker flushes its offsets.
     Severity byDefault =
         new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
     boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;
@@ -71,8 +71,7 @@ public final class StatusRules {
   }
 
   /**
-   * Describes the last publish error, if an event that still waits is older than it. If the delay
-   * is unknown, a recent error counts.
+   * Describes the last publish error, if an event that still waits was written before that error occurred. If the relay's delay is unknown, any recent error is described.
    */
   public Optional<Diagnosis> blockingError() {
     Duration age = status.errors().age();

@@ -24,15 +24,14 @@ import java.util.List;
  * @param trendWindow how long a value must grow to count as a trend
  * @param shortestTrend the minimum trend window; near exhaustion, the window shrinks to half of the
  *     remaining time
- * @param gapFor how long a slot must be ahead of Connect: one flush of offsets
- * @param exhaustionCritical the time to exhaustion below which a slot is critical
+ * @param gapFor how long a slot must be ahead of Kafka Connect's stored offset before a gap is reported; the default is the time between two offset flushes
+ * @param exhaustionCritical the time to exhaustion, which is when a slot can retain no more WAL, below which the slot is critical
  * @param exhaustionWarning the time to exhaustion below which a slot gets a warning
- * @param retainedWarningBytes retained bytes where no limit is known; the lower end of what
- *     operators use
- * @param horizonWarning age of the catalog horizon in transactions
+ * @param retainedWarningBytes the retained WAL that causes a warning if the slot has no known limit; the default is at the lower end of the thresholds that operators use
+ * @param horizonWarning the age in transactions of a slot's horizon ({@code xmin} or {@code catalog_xmin}) that causes a warning
  * @param horizonCritical the critical age of that horizon; {@code autovacuum_freeze_max_age} by
  *     default
- * @param checkpointStalled age of the last checkpoint in {@code checkpoint_timeout}s
+ * @param checkpointStalled the age of the last checkpoint, as a multiple of {@code checkpoint_timeout}, at which checkpoints count as stalled
  * @param roleChangeGrace how long after a failover or a restore an expected slot may be missing
  * @param unusedWarning how long the slot may be inactive while Kafka Connect reports its task as
  *     running; a killed worker is replaced sooner

@@ -1,4 +1,4 @@
-/** What is wrong with a slot, why, and what to do first. */
+/** The rules that diagnose what is wrong with a slot, explain why, and say what to do first. */
 @NullMarked
 package org.outboxconnect.monitor.verdict;
 

@@ -17,7 +17,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
  *
  * @param url JDBC URL without the user, the password and the monitor's safety settings, which
  *     cannot be overridden
- * @param user role to log in as; {@code pg_monitor} shows everything
+ * @param user role to log in as; a member of {@code pg_monitor} can see everything that the monitor reads
  * @param password read at each connection attempt, so that rotating it needs no restart; empty for
  *     a login without a password
  */

@@ -9,8 +9,7 @@ public final class Daemons {
   private Daemons() {}
 
   /**
-   * Returns a factory of daemon threads with this name. The threads are not started, and their work
-   * starts no traces.
+   * Returns a factory of daemon threads with this name. The threads are not started, and OpenTelemetry's Java agent starts no traces for their work.
    */
   public static ThreadFactory named(String name) {
     return work -> {
@@ -36,7 +35,7 @@ public final class Daemons {
       try {
         task.run();
       } catch (VirtualMachineError retriedByTheNextRun) {
-        // Logging it would need memory.
+        // Ignore the error without logging it, because logging needs memory, which may have run out.
       }
     };
   }

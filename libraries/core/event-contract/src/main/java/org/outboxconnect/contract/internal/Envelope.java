@@ -5,9 +5,7 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The column {@code payload} of an event with an explicit topic: a JSON object, in a row that is
- * marked as {@link PayloadFormat#BYTES}. A relay that does not know it rejects that combination,
- * and so cannot publish it to the topic of the aggregate type.
+ * The content of the column {@code payload} for an event with an explicit topic, which is a topic that the event names itself. The envelope is a JSON object that wraps the topic and the record's value. Its row is marked as {@link PayloadFormat#BYTES}, although that format is normally a JSON string. A relay from a release without envelopes rejects that combination, and so cannot wrongly publish the event to the topic of its aggregate type.
  *
  * @param topic a valid topic name
  * @param value the record's value, as the column would store it in this format
@@ -15,12 +13,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Envelope(
     String topic, PayloadFormat format, String value, @Nullable Original original) {
-  /** The aggregate type of a producer's record is this prefix and its topic. */
+  /** The prefix of the aggregate type of a record that an application has sent to the outbox through a Kafka producer. The record's topic follows the prefix. */
   public static final String TYPE_PREFIX = "__topic.";
 
   /**
-   * The member of {@code headers} that makes PostgreSQL's write functions check the topic. They
-   * remove it, and an earlier schema rejects it as reserved.
+   * The member of {@code headers} that makes PostgreSQL's write functions check the topic. The functions then remove this member. The functions of an earlier schema version reject the member, because its name is reserved.
    */
   public static final String TOPIC_MEMBER = "__connect.outbox.topic";
 
@@ -28,9 +25,7 @@ public record Envelope(
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
   /**
-   * The member of {@code headers} that repeats {@link Original#timestamp} if that is only the time
-   * of the send. A corrected timestamp differs from it. Earlier relays would reject it as a member
-   * of the envelope, and ignore it here.
+   * The member of {@code headers} that repeats {@link Original#timestamp} if the application set no timestamp, so that the record has only the time of the send. If the timestamp is corrected later, the two values differ. The value is kept in {@code headers} because relays of earlier releases ignore it there, whereas they would reject an unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 
@@ -67,8 +62,7 @@ public record Envelope(
   }
 
   /**
-   * Derives the aggregate ID from a record's key. Two keys with the same result would only share
-   * their order.
+   * Derives the aggregate ID from a record's key. If two keys gave the same ID, the only effect would be that their records are ordered as one aggregate.
    */
   public static String aggregateIdOf(byte[] key) {
     String text = key.length > MAX_TEXT_KEY_BYTES ? null : Utf8.decode(key);

@@ -22,13 +22,13 @@ public final class HeaderNames {
   /** The headers that the relay itself writes. */
   private static final Set<String> OURS = Set.of(ID, EVENT_ID, EVENT_TYPE, CREATED_AT);
 
-  /** The headers that a replay adds. */
+  /** The headers that a replay adds. A replay sends events again that were already published. */
   public static final Set<String> REPLAY = Set.of("outboxReplayId", "outboxReplayFor");
 
   private HeaderNames() {}
 
   /**
-   * Returns the header name under which a member is sent. That is its own name, except that the W3C
+   * Returns the header name under which a member of the JSON column {@code headers} is sent. That is the member's own name, except that the W3C
    * names become lowercase: HTTP accepts them in any case, but Kafka's readers look for the
    * lowercase form.
    */
@@ -43,7 +43,7 @@ public final class HeaderNames {
 
   private static String lowerCaseIf(String name, String member) {
     if (name.equals(member)) {
-      return name; // what all rows should have
+      return name; // the usual case: the name is already lowercase
     }
     return name.equalsIgnoreCase(member) && isAscii(member) ? name : member;
   }
@@ -101,8 +101,7 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the relay owns this header even in a producer's record, to which it adds no other
-   * headers.
+   * Whether the relay sets this header even on a record that an application has sent to the outbox through a Kafka producer. The relay adds no other headers to such a record.
    */
   public static boolean identifiesDelivery(String name) {
     return name.equals(EVENT_ID) || REPLAY.contains(name);

@@ -1,10 +1,9 @@
 package org.outboxconnect.contract.internal;
 
 /**
- * Column {@code record_offset} of {@code inbox_parked}. A recreated topic reuses offsets, but the
+ * Describes the values of the column {@code record_offset} in {@code inbox_parked}, the table of dead letters. A recreated topic reuses offsets, but the
  * primary key allows one row per offset. Rows of the deleted topic therefore move to negative
- * offsets, where they keep their order and precede all new records: the first time to {@code
- * FIRST_GENERATION + offset}, and each further time one {@link #GENERATION} higher.
+ * offsets, where they keep their order and precede all new records. When a topic is first recreated, its rows move to {@code FIRST_GENERATION + offset}. Each further recreation uses a range that is one {@link #GENERATION} higher.
  */
 public final class MovedOffsets {
   public static final long FIRST_GENERATION = -(1L << 62);

@@ -13,12 +13,12 @@ public final class Nearest {
 
   private Nearest() {}
 
-  /** The known name that differs least, if at most a third of its letters do. */
+  /** Returns the most similar known name, provided that at most a third of its letters differ. */
   public static Optional<String> to(String name, Collection<String> known) {
     return to(name, known, 3);
   }
 
-  /** The known name that differs least, if at most one in {@code lettersPerEdit} letters does. */
+  /** Returns the most similar known name, provided that at most one in {@code lettersPerEdit} of its letters differs. */
   public static Optional<String> to(String name, Collection<String> known, int lettersPerEdit) {
     ToIntFunction<String> edits = candidate -> distance(letters(name), letters(candidate));
     return known.stream()

@@ -135,7 +135,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   private static List<Integer> orderOfLeaving(List<String> members) {
     Comparator<Integer> longestFirst =
         Comparator.comparing(
-            place -> -Math.max(members.get(place).length(), LONG_MEMBER)); // short ones are equal
+            place -> -Math.max(members.get(place).length(), LONG_MEMBER)); // all short members tie
     return IntStream.range(0, members.size())
         .boxed()
         .sorted(longestFirst.thenComparing(Comparator.reverseOrder()))

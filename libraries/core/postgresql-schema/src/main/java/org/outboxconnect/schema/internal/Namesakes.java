@@ -15,13 +15,12 @@ import org.outboxconnect.contract.internal.Queries;
 /**
  * The objects in one schema that have one of our names, whether they are ours or the user's.
  *
- * @param installed the version of the part in that schema; 0 for none
+ * @param installed the version of the part, the outbox or the inbox, in that schema; 0 for none
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
   /**
-   * The names of the write functions. Their generator refuses any overload, which could divert
-   * events.
+   * The names of the write functions. The SQL function that generates them fails if a user's function overloads one of these names, because the overload could receive calls that are meant to write an event.
    */
   private static final List<String> WRITERS =
       List.of("outbox_write", "outbox_append", "outbox_emit");
@@ -98,9 +97,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * Returns the names whose objects an upgrade would take over. The outbox migrations that have a
-   * marker change the owner and privileges of every relation and routine with a name that they
-   * introduce. A new installation does not run them.
+   * Returns the names whose objects an upgrade would take over. The early outbox migrations, which are those with an entry in {@link SchemaPart#markers}, change the owner and privileges of every relation and routine with a name that they introduce, even if it is the user's. A new installation does not run them.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -110,14 +107,13 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         part.history().created(installed, part.markers().size()).stream()
             .filter(object -> object.isRoutine() || object.isTableOrView())
             .map(SchemaObject::name);
-    // V17 also lists one function that it only replaces.
+    // Migration V17 also takes over the name outbox_discard, although it only replaces that function.
     return Stream.concat(introduced, installed < 17 ? Stream.of("outbox_discard") : Stream.empty())
         .toList();
   }
 
   /**
-   * Returns the routines that the missing migrations with a marker name without their arguments.
-   * Those migrations fail if such a routine has an overload.
+   * Returns the names of the routines that a migration refers to without an argument list. Such a migration fails if the routine has an overload. Only the early migrations (see {@link SchemaPart#markers}) that are not yet applied are searched.
    */
   private Set<String> namesWithoutArguments() {
     if (installed == 0 || part == SchemaPart.INBOX) {

@@ -62,7 +62,7 @@ public record OutboxProblem(String code, String text) {
   /** Writes an outboxctl command in backticks. */
   public interface Command {
 
-    /** Writes the commands without addresses. */
+    /** Writes the commands without the address of the database or of Kafka Connect. */
     Command PLAIN = "`outboxctl %s`"::formatted;
 
     /** Writes a command with its arguments. */
@@ -94,7 +94,7 @@ public record OutboxProblem(String code, String text) {
     return remedy(Command.PLAIN);
   }
 
-  /** The same, with the commands written by the caller, who may know their addresses. */
+  /** Like {@link #remedy()}, but the caller formats the commands, and so can include the addresses of the database and of Kafka Connect. */
   public String remedy(Command outboxctl) {
     return switch (code) {
       case "not_owned", "heartbeat_unpublished" -> "run " + outboxctl.of("install");

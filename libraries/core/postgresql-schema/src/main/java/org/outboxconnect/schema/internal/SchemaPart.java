@@ -36,13 +36,13 @@ public enum SchemaPart {
     return SchemaFiles.read("install/" + this + ".sql");
   }
 
-  /** How many objects of these kinds its inventory lists. */
+  /** Counts this part's objects of these kinds, using the list of objects in the {@link #installation} script. */
   public long count(String... kinds) {
     String entry = "(?m)^    \\('(%s)', '%s".formatted(String.join("|", kinds), this);
     return Pattern.compile(entry).matcher(installation()).results().count();
   }
 
-  /** The tables that show that an installation may have data, as long as one of them exists. */
+  /** Returns this part's main tables. As long as one of them exists, the installation may have data. */
   public List<String> mainTables() {
     return this == OUTBOX
         ? List.of("outbox", "outbox_marks", "outbox_registry")
@@ -50,8 +50,7 @@ public enum SchemaPart {
   }
 
   /**
-   * For each version that does not state its number, an object that it is the first to create. The
-   * lists are complete. The first one of the inbox is a constraint.
+   * Returns the markers by which the early versions are recognized, starting with version 1. A version's marker is the name of an object that this version is the first to create. Later versions state their number in a function, so these lists never grow. The inbox's first marker is a constraint.
    */
   public List<String> markers() {
     return this == OUTBOX

@@ -22,7 +22,7 @@ record Definition(
   private static final String NUMBER = " BIGINT NOT NULL";
   private static final String INTEGER = " INTEGER NOT NULL";
 
-  /** The tables that each version adds. Version 3 adds only the {@link Lanes}. */
+  /** The tables that each version adds. Version 3 adds no table, only the two columns and the index that {@link Lanes} describes. */
   static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
     String history = "history " + dialect.longTextType();
     return List.of(
@@ -69,8 +69,7 @@ record Definition(
             List.of(
                 "position " + dialect.positionType(),
                 "id" + id,
-                // Longer than any valid type, so that one that the database truncates is still
-                // invalid.
+                // The column is longer than any valid aggregate type. If the database silently truncates a type that is too long, the stored value is therefore still invalid.
                 "aggregate_type " + dialect.textType(255) + " NOT NULL",
                 "aggregate_id" + text + " NOT NULL",
                 "event_type" + text + " NOT NULL",
@@ -182,7 +181,7 @@ record Definition(
 
   /**
    * Whether a missing column can be added, which needs NULL to be a correct value for the existing
-   * rows. In published_at, NULL would send them again.
+   * rows. The column published_at cannot be added, because NULL in it would make the relay send the existing rows again.
    */
   static boolean canAdd(String column) {
     return !column.matches("(position|published_at) .*|.* NOT NULL.*");

@@ -41,8 +41,7 @@ public final class Expiry {
   }
 
   /**
-   * Deletes one batch of expired events, and returns their number. It deletes by the primary key,
-   * as the relay marks them, because locking the other index first could deadlock.
+   * Deletes one batch of expired events, and returns their number. It deletes by the primary key, which the relay also uses to mark events as published. Deleting through the index on {@code published_at} would lock that index first, and could deadlock with the relay.
    */
   private static int deleteEvents(Sql sql, Table outbox, long until) throws SQLException {
     List<Long> positions =
@@ -84,7 +83,7 @@ public final class Expiry {
       for (List<String> ids : Sql.chunks(expired.getValue(), Sql.MAX_LIST)) {
         String chosen = " WHERE consumer = ? AND message_id IN (%s)".formatted(Sql.marks(ids));
         Table parked = inbox.with("parked");
-        // Unlike the DELETE, the query does not wait for a consumer's open transaction.
+        // Run the DELETE only if a query finds dead letters. The DELETE can have to wait for a consumer's open transaction, whereas the query does not.
         if (sql.number("SELECT count(*) FROM " + parked + chosen, expired.getKey(), ids)
                 .orElseThrow()
             > 0) {

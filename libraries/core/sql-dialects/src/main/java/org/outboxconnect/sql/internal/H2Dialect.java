@@ -82,7 +82,7 @@ record H2Dialect() implements SqlDialect {
   }
 
   /**
-   * Marks the transaction by its ID, because H2 releases any savepoint without an error. A
+   * Marks the transaction by its ID, instead of by a savepoint. A savepoint would prove nothing, because H2 releases even an unknown savepoint without an error. A
    * transaction has an ID only once it has written, so a mark that is set before that always
    * reports it as intact.
    */

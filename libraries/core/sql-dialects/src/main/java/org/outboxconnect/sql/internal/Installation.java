@@ -44,7 +44,7 @@ public record Installation(Table table, boolean isInbox) {
     return isInbox ? INBOX_VERSION : OUTBOX_VERSION;
   }
 
-  /** The tables that each version adds. Writers, relays and consumers need only the first. */
+  /** The tables that each version adds. Writers, relays and consumers need only the tables of version 1. */
   private List<List<Definition>> steps(Sql sql) {
     return isInbox
         ? List.of(Definition.inbox(table, sql.dialect()))
@@ -243,8 +243,7 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Describes the removal. It names each table that {@link #removal} can drop, including the
-   * version table, which other removals may leave to this one.
+   * Describes the removal. It names each table that {@link #removal} can drop, including the shared version table. That table is dropped with the last installation, and this installation may have become the last one by the time it is removed.
    */
   public String describeRemoval(Sql sql) throws SQLException {
     List<String> names = new ArrayList<>(existing(sql).stream().map(Table::toString).toList());
@@ -298,7 +297,7 @@ public record Installation(Table table, boolean isInbox) {
     return sql.read(primary -> primary.dialect().check(primary.connection(), tables));
   }
 
-  /** A warning if an outbox lacks its {@link Lanes}. */
+  /** Returns a warning if an outbox lacks the columns or the index that speed up polling, which {@link Lanes} describes. */
   public Optional<Finding> checkLanes(Sql sql) throws SQLException {
     return new Lanes(table).missing(sql).isEmpty()
         ? Optional.empty()

@@ -7,8 +7,7 @@ import java.util.Optional;
 
 /**
  * The columns and the index that version 3 adds to an outbox, so that a poll reads only its own
- * buckets, and no held events. The database computes {@code lane}: the bucket of an unpublished
- * event, plus {@link #HELD} once a relay has set {@code held} to 1. Earlier writers and relays
+ * buckets, and no held events. A relay sets the column {@code held} to 1 for an event that has to wait. The database computes the column {@code lane}, which is the bucket number of an unpublished event, plus {@link #HELD} if the event is held. Each bucket thus has two lanes: one for the events that can be sent, and one for the held events. Earlier writers and relays
  * ignore both columns.
  */
 public record Lanes(Table outbox) {
@@ -31,7 +30,7 @@ public record Lanes(Table outbox) {
   }
 
   /**
-   * Clears {@code held} on published events, because it would hide their replay from the relay.
+   * Clears {@code held} on published events, because the flag would hide such an event from the relay if a replay made the event unpublished again.
    * Returns the number of rows changed.
    */
   public int clearStaleFlags(Sql sql) throws SQLException {

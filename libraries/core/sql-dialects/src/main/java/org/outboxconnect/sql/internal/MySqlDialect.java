@@ -156,7 +156,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
         findings.addAll(checkTable(sql, Table.parse(name)));
       } catch (SQLException e) {
         if (SqlFailure.of(e) != SqlFailure.MISSING_TABLE && SqlFailure.of(e) != SqlFailure.DENIED) {
-          throw e; // the other two are reported by the statement that needs the table
+          throw e; // a missing table or privilege is reported later, when the table is used
         }
       }
     }
@@ -212,8 +212,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Checks a table's engine and collation with SHOW CREATE TABLE. A query of information_schema
-   * would start the snapshot of the caller's transaction.
+   * Checks a table's engine and collation with SHOW CREATE TABLE. It does not query information_schema, because that would start the snapshot of the caller's transaction.
    */
   private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
     Matcher options = OPTIONS.matcher(definition(sql, table));

@@ -9,8 +9,7 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Runs each kind of statement that a relay needs, on no rows. A relay that could read but not mark
- * would send its events again and again. These statements contain no data, so their errors can
+ * Checks that the server accepts each kind of statement that a relay needs, by running the statements with a condition that matches no rows. Without this check, a relay that could read events but not mark them as published would send them again and again. These statements contain no data, so their errors can
  * quote the server.
  */
 public record Rehearsal(Table outbox) {

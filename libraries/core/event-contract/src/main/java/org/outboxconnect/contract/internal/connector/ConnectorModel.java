@@ -130,7 +130,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return setting(key, "").matches("(org\\.outboxconnect\\.connect\\.)?Outbox(Converter)?");
   }
 
-  /** The allow-list of explicit topics, as it is set. */
+  /** The unparsed list of explicit topics, which are the topics that an event may name itself. */
   public String explicitTopics() {
     return setting(ruleKey(ExplicitTopics.KEY), "");
   }
@@ -148,8 +148,7 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether it has {@code OutboxInterceptor}, through which its tasks query Kafka as their
-   * producer.
+   * Whether it has {@code OutboxInterceptor}, which lets its tasks query Kafka with the identity of their producer.
    */
   public boolean hasOutboxInterceptor() {
     return setting("producer.override.interceptor.classes", "").contains("OutboxInterceptor");
@@ -170,7 +169,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return transforms().stream().filter(smt -> smt.type().equals(type)).findFirst();
   }
 
-  /** The key of a rule that the polling connector and the guard both have. */
+  /** Returns the full key of a setting that both the polling connector and the guard have. The guard is the SMT {@code OutboxGuard}, which validates events. If the connector has that SMT, the key has the SMT's prefix. */
   public String ruleKey(String name) {
     return transform("OutboxGuard").map(guard -> guard.key(name)).orElse(name);
   }
@@ -207,7 +206,7 @@ public record ConnectorModel(Map<String, String> settings) {
     }
   }
 
-  /** The guard's policy: {@code fail}, {@code quarantine} or {@code park}. */
+  /** What the guard does with an invalid event: {@code fail}, {@code quarantine} or {@code park}. */
   public String onViolation() {
     return transform("OutboxGuard")
         .map(guard -> guard.setting("on.violation", "fail"))
@@ -250,7 +249,7 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * The key of the Debezium filter that leaves out a name. An include list wins over an exclude
+   * Returns the key of the Debezium include or exclude list that filters out this name, if any. An include list wins over an exclude
    * list. A list that only the worker can resolve, or that Debezium rejects, leaves out nothing.
    *
    * @param level {@code schema}, {@code table} or {@code message.prefix}
@@ -278,10 +277,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether the connector resumes from a stored offset. Connect keeps those of an earlier {@code
-   * topic.prefix} too.
+   * Whether the connector resumes from a stored offset. Not every stored offset applies, because Connect also keeps the offsets that were stored under an earlier {@code topic.prefix}.
    *
-   * @param server the value of the offset's partition
+   * @param server the value of {@code server} in the offset's source partition, which is the {@code topic.prefix} under which the offset was stored
    * @param offsets how many offsets the connector has
    */
   public boolean resumesFrom(@Nullable String server, int offsets) {

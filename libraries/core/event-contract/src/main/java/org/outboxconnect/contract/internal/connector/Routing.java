@@ -41,8 +41,7 @@ record Routing(ConnectorModel connector) {
   }
 
   /**
-   * Whether the SMT's type or settings show that it chooses topics or partitions. The task also
-   * detects an SMT that reroutes under another name.
+   * Whether the SMT's type or settings show that it chooses topics or partitions. This check misses a rerouting SMT whose class name does not show that, but the running task detects such an SMT too.
    */
   private static boolean reroutes(Plugin smt) {
     return smt.type().equals(Plugin.ROUTER)

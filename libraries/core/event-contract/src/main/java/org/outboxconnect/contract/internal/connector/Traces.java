@@ -21,9 +21,7 @@ public final class Traces {
   private Traces() {}
 
   /**
-   * The cause on one line; empty if the trace has none. Other programs' messages can quote a
-   * payload or a secret, so it is our own message, a harmless one, or the class of the innermost
-   * exception.
+   * Returns the cause of the failure on one line; empty if the trace has none. The result is a message of Outbox Connect, or else a message that is known to be harmless, or else the class name of the innermost exception. Other messages are never returned, because they can quote a payload or a secret.
    */
   public static String cause(String trace) {
     List<String> lines =

@@ -1,5 +1,5 @@
 /**
- * Kafka Connect's connectors, as the plugin, outboxctl and the monitor read them. Not public API.
+ * Interprets the settings and stack traces of Kafka Connect's connectors, for the plugin, outboxctl and the monitor. Not public API.
  */
 @NullMarked
 package org.outboxconnect.contract.internal.connector;

@@ -6,7 +6,7 @@ package org.outboxconnect.contract.internal.postgresql;
  */
 public final class Installations {
 
-  /** The schema that the manual installs into. Tools look there if the search path has nothing. */
+  /** The schema that the documentation recommends for an installation. Tools look there if they find no installation on the search path. */
   public static final String OWN_SCHEMA = "outbox_connect";
 
   /** The SQL that precedes a statement in a hint if the installation's schema is not known. */

@@ -14,8 +14,7 @@ import org.outboxconnect.contract.internal.Queries;
 public final class SessionSettings {
 
   /**
-   * The FROM clause of a relay's registration, with its {@code explicit.topics} as the parameter.
-   * An earlier schema ignores it, and an earlier relay declares none by omitting it.
+   * The FROM clause of the statement with which a relay registers. It passes the relay's {@code explicit.topics}, its only parameter, to the registration function in a transaction-local setting. An earlier schema version ignores that setting. A relay of an earlier release omits this clause, and so declares no topics.
    */
   public static final String DECLARE_TOPICS =
       "pg_catalog.set_config('outbox.explicit_topics', ?, true)";
@@ -35,8 +34,7 @@ public final class SessionSettings {
           .with("default_transaction_isolation", "read committed");
 
   /**
-   * The settings for a relay's own bookkeeping. It commits locally, so that a failed standby cannot
-   * stop the relay.
+   * The settings for a relay's own bookkeeping. These commits do not wait for a synchronous standby, so that a failed standby cannot stop the relay.
    */
   public static final SessionSettings BOOKKEEPING =
       BASE.with("search_path", "pg_catalog")

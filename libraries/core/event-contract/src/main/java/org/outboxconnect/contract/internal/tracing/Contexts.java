@@ -67,8 +67,7 @@ public final class Contexts {
   }
 
   /**
-   * Implements the API's {@code TextMapGetter}. The W3C propagators read headers by name, and
-   * getAll defaults to get(carrier, name).
+   * Implements the API's {@code TextMapGetter}. Only {@code get(carrier, name)} needs an implementation: the W3C propagators read headers by name, and the default method {@code getAll} calls {@code get}.
    */
   private static @Nullable Object get(Object proxy, Method method, Object[] arguments)
       throws Throwable {

@@ -9,8 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 
 /**
- * OpenTelemetry's Java agent. An application under it needs no tracing dependency, so the agent's
- * own copy of the API is the only one that has the context. Thread-safe.
+ * Gives access to OpenTelemetry's Java agent. An application that runs with the agent needs no tracing dependency. The current trace context is then available only through the agent's own copy of the OpenTelemetry API. Thread-safe.
  */
 public final class JavaAgent {
 
@@ -38,8 +37,7 @@ public final class JavaAgent {
   }
 
   /**
-   * Keeps the agent from starting a trace for each statement of our own background work. Do not
-   * call the application's code in it, whose spans would be lost.
+   * Keeps the agent from starting a trace for each statement of our own background work. Do not call the application's code while the returned scope is open, because the spans of that code would be lost.
    */
   public static Scope untraced() {
     return RUNNING.map(agent -> agent.contexts.makeCurrent(agent.untraced)).orElse(Scope.NONE);
@@ -64,7 +62,7 @@ public final class JavaAgent {
   }
 
   /**
-   * Whether the agent has a working tracer. Its classes prove nothing, because they are also
+   * Whether the agent has a working tracer. Finding the agent's classes is not enough, because they are also
    * present with {@code otel.javaagent.enabled=false}.
    */
   private static boolean hasTracer(ApiCopy api, Object global) throws ReflectiveOperationException {

@@ -155,7 +155,7 @@ public final class RowRules {
     broken = broken == null ? brokenByTexts(row, envelope.format(), envelope.value()) : broken;
     broken = broken == null ? brokenByRecord(row, envelope.format(), envelope, given) : broken;
     Integer partition = envelope.original() == null ? null : envelope.original().partition();
-    // The producer would wait for such a partition, and hold up the other events.
+    // Reject a record that names a partition that its topic lacks. The producer would wait for that partition, and hold up the other events.
     return broken == null
             && partition != null
             && ExistingTopics.lacksPartition(envelope.topic(), partition)
@@ -167,7 +167,7 @@ public final class RowRules {
   }
 
   private @Nullable Violation brokenByTopic(String topic) {
-    String key = " " + topic; // differs from every aggregate type
+    String key = " " + topic; // the space keeps this cache key distinct from every aggregate type
     if (topics.keptFor(key) != null) {
       return null;
     } else if (!explicit.matches(topic)) {

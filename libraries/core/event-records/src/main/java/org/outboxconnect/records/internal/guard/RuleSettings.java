@@ -20,9 +20,7 @@ import org.outboxconnect.records.internal.header.HeaderSelection;
 public final class RuleSettings {
 
   /**
-   * The smallest size limit in which a quarantine record always fits. Each of its twelve parts has
-   * at most 150 bytes, or is replaced by as much, and the rule, the reason and topic names of 249
-   * characters take less than 1,500.
+   * The smallest size limit in which a quarantine record always fits. Each of that record's twelve parts either has at most 150 bytes, or can be replaced by a text of at most that size. The name of the broken rule, the reason, and topic names of 249 characters together take less than 1,500 bytes.
    */
   public static final int LEAST_BYTES = 4_096;
 

@@ -8,11 +8,9 @@ import org.outboxconnect.contract.internal.Topics;
 
 /**
  * Checks a topic name, also against the names that are already in use. The cache of names is
- * bounded: once it is full, new names are checked but not cached. Without {@link ExistingTopics}, a
- * collision with a topic from before the task's start is left to Kafka, which fails the task.
+ * bounded: once it is full, new names are checked but not cached. Two names collide if they differ only in dots and underscores. If {@link ExistingTopics} cannot list Kafka's topics, this class misses a collision with a topic from before the task's start. Kafka then refuses the new topic, which fails the task.
  *
- * <p>Thread-safe, unless two colliding names are first seen at the same moment; a task has one
- * thread.
+ * <p>Thread-safe, unless two colliding names are first seen at the same moment. That cannot happen in a task, which has only one thread.
  */
 final class TopicNames {
 

@@ -5,7 +5,7 @@ package org.outboxconnect.records.internal.guard;
  *
  * @param rule what it breaks
  * @param reason how it breaks the rule, without the event's content
- * @param topic the topic that it would have had, or the raw topic if Kafka can't have that one
+ * @param topic the topic that it would have had, or {@code OutboxRow.topic()} if that name is not valid in Kafka
  * @param hint what to do, apart from quarantining the event
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {

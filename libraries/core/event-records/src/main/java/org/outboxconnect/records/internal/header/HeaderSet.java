@@ -21,10 +21,10 @@ public final class HeaderSet {
   private static final DateTimeFormatter MICROSECONDS =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'");
 
-  /** The member in which outbox_adopt keeps an ID that is not a UUID. */
+  /** The member of the JSON column {@code headers} that keeps an event's original ID if that is not a UUID. Such IDs come from an adopted table, which is an application's own table whose inserts {@code outbox_adopt} forwards to the outbox. */
   private static final String ADOPTED_ID = "__outbox.id";
 
-  /** The members in which the copy that a replay writes keeps the original's UUID and time. */
+  /** The member that keeps the original event's UUID when a replay sends the event again by writing a copy of it. The next member keeps the original's creation time. */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 
   private static final String ORIGINAL_TIME = "__outbox.createdAt";
@@ -101,7 +101,7 @@ public final class HeaderSet {
   }
 
   /**
-   * Refuses the members and the time that {@link #of} refuses, without building the headers.
+   * Validates the columns {@code headers} and {@code created_at} as {@link #of} does, without building the headers.
    *
    * @throws InvalidHeadersException as {@code of}
    */
@@ -194,12 +194,12 @@ public final class HeaderSet {
     switch (member) {
       case ADOPTED_ID -> adoptedId = text;
       case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
-      case Envelope.OWN_EVENT_ID -> originalId = text; // also in the copy of a replay
+      case Envelope.OWN_EVENT_ID -> originalId = text; // wins over ORIGINAL_ID, also in a replay's copy
 
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}
       case CloudEvents.CONTENT_TYPE -> {
-        contentType = text; // an attribute of a CloudEvent, whatever the selection is
+        contentType = text; // CloudEvents need it even if the selection drops this header
         addHeader(member, text);
       }
       default -> addHeader(member, text);
@@ -288,7 +288,7 @@ public final class HeaderSet {
     try {
       return OffsetDateTime.parse(text).withOffsetSameInstant(ZoneOffset.UTC).format(MICROSECONDS);
     } catch (DateTimeException e) {
-      // Without the cause: its message quotes the column's content.
+      // Do not attach the exception as the cause, because its message quotes the column's content.
       throw noTime("is not an ISO-8601 time with an offset", row);
     }
   }

@@ -6,9 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 
 /**
- * Decides for how long a producer's record keeps the time of its send, if the application gave it
- * no timestamp. Kafka's retention counts from the timestamp, and would delete a late record at
- * once.
+ * Decides for how long a record from {@code OutboxProducer} keeps the time of its send as its timestamp, if the application gave it no timestamp. A record that is delivered later gets the relay's current time instead. Kafka's retention counts from the timestamp, so Kafka could delete a late record at once if it kept the old time.
  *
  * @param maxAgeMillis -1 for no limit
  */

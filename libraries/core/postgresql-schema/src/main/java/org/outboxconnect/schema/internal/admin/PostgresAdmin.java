@@ -59,7 +59,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
       JOIN pg_attribute ON attrelid = outbox_table AND attname = 'position' AND attidentity <> '' ORDER BY 1
       """;
 
-  /** Claims {@code postgres://} and {@code jdbc:postgresql:}. */
+  /** Provides the administration for {@code postgres://} and {@code jdbc:postgresql:} URLs. */
   public static final class Provider implements StoreAdminProvider {
     /** Called by {@link java.util.ServiceLoader}. */
     public Provider() {}

@@ -19,8 +19,7 @@ final class PostgresDeadLetters implements DeadLetters {
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
   /**
-   * Requests a retry of the later records of a changed key. They wait for the earlier ones, so they
-   * are retried with them.
+   * Requests a retry of the records that wait behind the dead letters in {@code changed}, which the same statement retries or discards. A record waits if it has the same key as an earlier dead letter, so it has to be retried when that dead letter is resolved.
    */
   private static final String WAITING =
       """
@@ -41,8 +40,7 @@ final class PostgresDeadLetters implements DeadLetters {
   private final @Nullable Object[] selection;
 
   /**
-   * The keys of the retried rows, as a JSON array of {@link #KEY}. They are kept here, because the
-   * rows no longer show them once they are applied.
+   * The keys of the retried rows, as a JSON array of {@link #KEY}. They are kept here, because they cannot be read from the table once the consumer has applied those records.
    */
   private @Nullable String retriedKeys;
 

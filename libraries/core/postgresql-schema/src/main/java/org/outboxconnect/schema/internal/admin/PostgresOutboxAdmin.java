@@ -8,7 +8,7 @@ import org.outboxconnect.sql.internal.PostgresExpiry;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
-/** One outbox table. Only {@link #isInstalled} and {@link #status} work on any search path. */
+/** Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods need the installation's schema on the search path. */
 final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdmin {
   private final String table;
 

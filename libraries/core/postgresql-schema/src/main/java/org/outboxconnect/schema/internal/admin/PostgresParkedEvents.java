@@ -12,7 +12,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.PendingEvents;
 
-/** The parked events of an outbox in PostgreSQL: those of the polling relay, and held ones. */
+/** The parked events of an outbox in PostgreSQL. The polling relay records them in a table beside the outbox, and the CDC relay stores them in {@code outbox_held}. */
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
   /**
@@ -39,8 +39,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
 
   /**
-   * The FROM clause that finds a held event and extracts its columns. A message that holds no event
-   * has only the column {@code content}.
+   * The FROM clause that finds a held event and extracts its columns. A logical decoding message that does not contain a valid event has only the column {@code content}, which is returned as the payload.
    */
   private static final String HELD =
       """

@@ -20,7 +20,7 @@ import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
- * Reads pending events through a cursor, and changes them in batches of one transaction, so that a
+ * Reads pending events through a cursor, and changes them in batches that all belong to one transaction, so that a
  * relay sees all changes at once.
  */
 record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
@@ -68,8 +68,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   }
 
   /**
-   * Changes the selected events in one transaction, and retries after a deadlock. A restarted CDC
-   * relay locks held events in the opposite order, until it has moved them all.
+   * Changes the selected events in one transaction, and retries after a deadlock. A deadlock is possible after a CDC relay has restarted: until that relay has moved all held events, it locks them in the opposite order to this method.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {

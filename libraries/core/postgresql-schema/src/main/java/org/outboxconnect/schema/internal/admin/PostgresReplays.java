@@ -12,7 +12,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.Replays;
 
-/** The replay functions of one outbox. */
+/** Calls the SQL functions that replay the events of one outbox, which means sending published events again. */
 public record PostgresReplays(PostgresClient database, String table) implements Replays {
 
   /** The leading parameters of outbox_replay_events and outbox_replay_start. */
@@ -98,8 +98,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Returns the arguments for {@link #SELECTION}. A selection without an end time ends now, so that
-   * it does not grow after the plan.
+   * Returns the arguments for {@link #SELECTION}. A selection without an end time ends now, so that it does not grow between counting its events and starting the replay.
    */
   private @Nullable Object[] arguments(OutboxAdmin.Selection events) throws SQLException {
     return new @Nullable Object[] {
@@ -130,8 +129,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Counts the binary events and tombstones in a selection. For null, it counts those that replays
-   * have not sent yet.
+   * Counts the binary events and tombstones in a selection. If the selection is null, it counts those that a replay has queued but not sent yet.
    */
   public long countBinary(OutboxAdmin.@Nullable Selection selection) throws SQLException {
     String sql =

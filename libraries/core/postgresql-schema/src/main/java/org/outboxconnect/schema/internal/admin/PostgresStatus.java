@@ -80,16 +80,14 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
-   * The query for all outboxes of an installation. Its tables {@code c} and {@code n} describe
-   * each.
+   * Returns the query for the status of all outboxes of the installation in the schema {@code home}. A caller can append conditions on the aliases {@code c} and {@code n}, which are each outbox's rows of pg_class and pg_namespace.
    */
   public static String query(String home) {
     return ROWS.formatted(RelayInstance.column("c.oid"), home);
   }
 
   /**
-   * Where a scan for the unpublished rows of a polled outbox can start. It spares the scan the
-   * published rows that a long snapshot keeps in the index. Before V26, it is the beginning.
+   * Returns the position at which a scan for the unpublished rows of a polled outbox can start. Starting there skips the index entries of published rows, which vacuum cannot remove while an old snapshot exists. Before migration V26, the result is the lowest possible position.
    */
   public static long firstWaiting(Connection connection, String home, String table)
       throws SQLException {
