@@ -3,7 +3,7 @@ package org.outboxconnect.storeadmin;
 /**
  * A risk in the configuration of a store.
  *
- * @param isError whether writers, relays and consumers refuse to work
+ * @param isError whether the problem is so severe that writers, relays and consumers refuse to work
  * @param rule a stable name in lower case
  * @param subject the table or setting
  * @param problem what is wrong; like {@code impact} and {@code fix}, a sentence without its full

@@ -44,8 +44,7 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Gives access to the outbox's replays. By default no history is stored, and only the events
-   * themselves record a replay, so repeating a replay also sends newer events.
+   * Gives access to the outbox's replays, which send published events again. The default implementation stores no history of replays, and only marks each replayed event. It therefore does not know when a replay first started, so repeating the replay also sends the events that were written since.
    */
   default Replays replays() {
     return new RecordedReplays(this, Optional::empty, history -> {});
@@ -76,7 +75,7 @@ public interface OutboxAdmin extends Installable {
    *     to count them, only the fallback rows and the held events
    * @param oldestAge the age of the oldest unpublished event that is not a replay; zero if there is
    *     none
-   * @param delay that age without parked events, but with the events that wait for them
+   * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind a parked event still count
    * @param oldestParked the oldest parked event; null if none is parked, or without the privilege
    *     to read it
    * @param lastErrorAge the age of the last publish error; null if there has been none

@@ -18,7 +18,7 @@ import org.outboxconnect.contract.internal.Line;
 
 /**
  * Runs replays through {@link OutboxAdmin#replay}, and records their history in one string that the
- * store keeps. The history has a line for each of the last 500 commands, newest first.
+ * store keeps. The history has a line for each of the last 500 commands, newest first. A command is a request for a replay, and is identified by its label and its consumer.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -29,7 +29,7 @@ public final class RecordedReplays implements Replays {
 
   /**
    * One line of the history. Only a running replay keeps its label and selection, which can be
-   * long. Earlier releases ignore and omit the rate.
+   * long. The rate is optional, because earlier releases ignore it when they read a line, and omit it when they write one.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
@@ -99,8 +99,7 @@ public final class RecordedReplays implements Replays {
   /**
    * {@inheritDoc}
    *
-   * <p>The first run of a command gets the ID that earlier releases derived from the command, so it
-   * continues a replay that one of those releases started.
+   * <p>The first recorded run of a command gets an ID that is derived from the command, instead of a random ID. Earlier releases derive the same ID, so this run continues a replay that one of those releases started.
    */
   @Override
   public Prepared prepare(

@@ -15,8 +15,7 @@ public final class ReplayHeaders {
   private ReplayHeaders() {}
 
   /**
-   * Refuses a replay if any of its events still wait for the relay after an earlier one. An event
-   * can store the headers of only one replay, so it must be sent before the next.
+   * Refuses a replay if any of its events still wait for the relay because of an earlier replay. An event can store the headers of only one replay, so the relay must send the event before it can be replayed again.
    */
   public static void requireNoneWaiting(long events) {
     if (events > 0) {
@@ -45,7 +44,7 @@ public final class ReplayHeaders {
 
   /**
    * Adds a replay's headers to an event's own. Headers that are not a JSON object are returned
-   * unchanged, and the engine parks their event.
+   * unchanged, and the polling relay then parks their event.
    */
   public static String merge(String headers, @Nullable String replay) {
     String own = replay == null ? "" : headers.strip();

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The replays of one outbox, of which at most one is unfinished. */
+/** Manages the replays of one outbox. A replay sends published events again. At most one replay is unfinished at a time. */
 public interface Replays {
 
   /** Returns the unfinished replay, if there is one. */

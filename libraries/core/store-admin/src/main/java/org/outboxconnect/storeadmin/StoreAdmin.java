@@ -55,7 +55,7 @@ public interface StoreAdmin extends AutoCloseable {
   List<Finding> check();
 
   /**
-   * Returns the findings that need a scan of all stored events. Only {@code doctor} asks for them.
+   * Returns the findings that need a scan of all stored events. Only {@code outboxctl doctor} asks for them.
    */
   default List<Finding> inspect() {
     return List.of();

@@ -56,7 +56,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
       url = inFront.group(1) + inFront.group(4);
     }
     url = withoutLoginParameters(url, login);
-    // Oracle's URLs have an @ in front of the host.
+    // Reject a URL that still contains an @ or a password. The sequence :@ is allowed, because Oracle's URLs have it in front of the host.
     if (!SCHEME.matcher(url).matches()
         || url.replaceFirst(":@", ":").contains("@")
         || url.matches("(?is)[^?;]*password=.*")) {

@@ -29,8 +29,7 @@ public @interface Idempotent {
   String id() default "";
 
   /**
-   * The name in the inbox, which can contain property placeholders. The default is the listener's
-   * group. After a change, records that were applied look new.
+   * The consumer's name in the inbox, which can contain property placeholders. The default is the listener's group. If you change the name, records that were already applied are no longer recognized as duplicates.
    */
   String consumer() default "";
 

@@ -19,7 +19,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
  * <p>The method returns {@code void} and takes, in any order: the event, which the application's
  * JSON mapper reads from the payload; a {@link UUID} marked {@link EventId}; and an {@link
  * InboxMessage}. It needs the event or the message. An event parameter of type {@code byte[]} gets
- * the exact payload. One that is an interface or base class gets its subtypes. Only a method
+ * the exact payload. An event parameter whose type is an interface or base class gets the events of its subtypes. Only a method
  * without an event parameter is called for a tombstone.
  */
 @Documented
@@ -53,8 +53,7 @@ public @interface InboxEventListener {
   String deserializer() default "";
 
   /**
-   * Exceptions that count as an attempt. In this and the next two attributes, an exception also
-   * matches as a cause. The outermost match decides, and for it the most specific class. Without a
+   * Exceptions that count as a failed attempt, after which the event is retried. In this attribute, {@link #waitOn} and {@link #deadLetterOn}, a listed class matches the thrown exception or any of its causes. The outermost exception that matches decides. If several listed classes match that exception, the most specific class decides. Without a
    * match, the {@code FailurePolicy} bean or the standard policy decides.
    */
   Class<? extends Throwable>[] retryOn() default {};

@@ -17,7 +17,7 @@ import org.outboxconnect.sql.SqlFailure;
 final class Shape {
 
   /**
-   * Matches the names of numeric types. The name is used because SQLite's driver reports every
+   * Matches the names of numeric types. Types are compared by name instead of by JDBC type code, because SQLite's driver reports every
    * unknown type as numeric.
    */
   private static final Pattern NUMERIC = Pattern.compile("(?i)\\w*(INT|NUM|DEC|SERIAL).*");
@@ -25,9 +25,7 @@ final class Shape {
   private Shape() {}
 
   /**
-   * Whether the migrations can have created the table. Users add columns and widen types, so it
-   * only has to be a real table with numbers where we store numbers. If it has lost a column, most
-   * of the remaining ones must be ours.
+   * Whether the migrations can have created the table. Users add columns and widen types, so the check is lenient: the table must not be a view, and the columns that the definition declares as numbers must be numeric. If the table lacks a column of the definition, more than half of its columns must be in the definition.
    */
   static boolean matches(Sql sql, Definition definition) throws SQLException {
     return sql.read(
@@ -38,7 +36,7 @@ final class Shape {
                     columnTypes(primary.connection(), definition.table()), definition.columns());
           } catch (SQLException e) {
             if (primary.dialect().classify(e) == SqlFailure.MISSING_TABLE) {
-              return true; // on H2, it is briefly absent while another migration alters it
+              return true; // on H2, a table is briefly absent while another migration alters it
             }
             throw primary.translate(e);
           }

@@ -114,8 +114,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns the start of a DELETE statement that uses the primary key. Another plan would wait for
-   * uncommitted inserts.
+   * Returns the start of a DELETE statement that uses the primary key. On MySQL it forces that index, because with another plan the DELETE would wait for the uncommitted inserts of other transactions.
    */
   public String deleteByKey(Table table) {
     return dialect instanceof MySqlDialect
@@ -216,7 +215,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
           default -> reasonOf(error);
         };
     String state = failure == SqlFailure.OTHER ? error.getSQLState() : failure.sqlState();
-    return failure == SqlFailure.CONFLICT // frameworks retry by the class
+    return failure == SqlFailure.CONFLICT // frameworks decide to retry by the exception's class
         ? new SQLTransactionRollbackException(text, state, error.getErrorCode())
         : new SQLException(text, state, error.getErrorCode());
   }

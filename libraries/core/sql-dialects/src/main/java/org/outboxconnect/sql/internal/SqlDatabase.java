@@ -14,7 +14,7 @@ import org.outboxconnect.sql.SqlFailure;
 
 /**
  * Runs short pieces of work in autocommit at READ COMMITTED, which takes no gap locks and sees no
- * uncommitted rows. Nothing depends on a session, and reads reach the primary, so pools and proxies
+ * uncommitted rows. The work relies on no state of a database session, and reads reach the primary, so pools and proxies
  * work. Thread-safe.
  */
 public final class SqlDatabase implements AutoCloseable {
@@ -70,7 +70,7 @@ public final class SqlDatabase implements AutoCloseable {
       return result;
     } catch (SQLException | RuntimeException | VirtualMachineError e) {
       close(connection);
-      close(); // after a failover, the others lead to the former primary too
+      close(); // after a failover, the idle connections also lead to the former primary
       throw e;
     }
   }
@@ -103,7 +103,7 @@ public final class SqlDatabase implements AutoCloseable {
     try (connection;
         Statement statement = connection.createStatement()) {
       connection.abort(Runnable::run);
-      statement.execute("SELECT 1"); // its failure tells the pool
+      statement.execute("SELECT 1"); // fails, which shows the pool that the connection is broken
     } catch (SQLException expected) {
       // The caller reports the original failure.
     }
@@ -169,7 +169,7 @@ public final class SqlDatabase implements AutoCloseable {
     try {
       connection.setNetworkTimeout(Runnable::run, millis);
     } catch (SQLFeatureNotSupportedException optional) {
-      // The driver's own timeout applies. A relay that hangs loses its lease either way.
+      // The driver cannot set a network timeout, so its own timeout applies. That is safe: if a relay hangs, its time-limited claim on its buckets expires anyway.
     }
   }
 
@@ -191,7 +191,7 @@ public final class SqlDatabase implements AutoCloseable {
     try {
       connection.close();
     } catch (SQLException alreadyLost) {
-      // A connection that is gone holds nothing.
+      // Ignore the failure, because a connection that is already lost has nothing to release.
     }
   }
 

@@ -100,8 +100,7 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Returns no locking clause. In SQLite, a transaction that writes fails if another has written
-   * since it read.
+   * Returns no locking clause. SQLite needs none, because a transaction's write fails if another transaction has written since the first one read.
    */
   @Override
   public String forUpdate() {

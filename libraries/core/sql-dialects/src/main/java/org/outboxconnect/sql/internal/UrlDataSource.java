@@ -19,8 +19,7 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Opens connections to a URL with the user's driver. DriverManager cannot see one in a plugin's
- * folder.
+ * Opens connections to a URL with the user's driver. It does not use DriverManager, which cannot see a driver in the folder of a Kafka Connect plugin.
  */
 public final class UrlDataSource implements DataSource {
 

@@ -18,8 +18,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Gives a bean of the starter another name if the application has taken its usual name, as an
- * application with its own outbox may have. A {@code @Bean} method has a fixed name, so the
- * application's definition has a temporary name until the starter's beans are registered.
+ * application with its own outbox may have. A {@code @Bean} method has a fixed name, so this takes two steps. First, {@code Vacate} gives the application's bean definition a temporary name. Once the starter's beans are registered, {@code Restore} renames the starter's bean, and gives the application's bean its name back.
  */
 @AutoConfiguration(
     beforeName = {
@@ -118,8 +117,7 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // Point the definitions of the bean's own @Bean methods to its new name, because conditions
-    // have to see their types while it is renamed.
+    // If the renamed bean has @Bean methods, make their definitions refer to its new name. Spring's conditions must be able to find the types of those beans while the temporary name is in use.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

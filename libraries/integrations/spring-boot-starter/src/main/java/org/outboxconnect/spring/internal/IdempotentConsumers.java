@@ -11,7 +11,7 @@ import org.outboxconnect.client.consumer.InboxSource;
  * Gives access to the {@code Idempotent} listeners from code that must load without Spring Kafka.
  */
 public interface IdempotentConsumers {
-  /** A container whose inbox is in an SQL database. */
+  /** Describes a listener container whose inbox is in an SQL database. */
   record Reader(InboxSource source, DataSource database, Map<String, Object> kafka) {
     /** Omits the settings, which may contain passwords. */
     @Override
@@ -21,8 +21,7 @@ public interface IdempotentConsumers {
   }
 
   /**
-   * Returns the readers that pruning has to check. It asks Kafka for the topics of a pattern, and
-   * throws if that fails.
+   * Returns the containers to check before old inbox rows are pruned, because Kafka could still redeliver records to them. For a container that subscribes to a pattern, it asks Kafka for the matching topics, and throws if that fails.
    */
   List<Reader> readers();
 

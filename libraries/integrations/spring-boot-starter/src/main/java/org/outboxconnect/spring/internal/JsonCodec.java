@@ -42,8 +42,7 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Let the client's default serializer fail first. The client hides the exception messages
-          // of other serializers, but not its own, which names the missing library.
+          // Call the default serializer of outbox-client, so that it throws first. Its exception names the missing library and reaches the user. The message of the exception below would not, because outbox-client hides the messages of other serializers.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

@@ -11,13 +11,12 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Every non-public member of Spring that the starter uses. A feature that needs one only later
- * calls {@link #verify} at start. Classes are named as text, because most are optional.
+ * Every non-public member of Spring that the starter uses. A feature that first uses a member after the application has started calls {@link #verify} during the start, so that a missing member is noticed early. Classes are named as text, because most are optional.
  */
 public enum SpringInternals {
   ROUTER_TARGET("jdbc.datasource.lookup.AbstractRoutingDataSource", "determineTargetDataSource()"),
   /**
-   * Replaces the connection in an existing holder. A new holder would not share the rollback-only
+   * Replaces the connection in an existing holder. The starter cannot bind a new holder instead, because that would not share the rollback-only
    * flag with the original.
    */
   SET_CONNECTION("jdbc.datasource.ConnectionHolder", "setConnection(Connection)"),

@@ -68,8 +68,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    * Installs the action in the manager's current transaction. It does nothing unless that
    * transaction has a connection of this data source.
    *
-   * @param runsEarly whether to run the action now if Hibernate already has its connection, because
-   *     the statements in its {@code doWork} are not seen
+   * @param runsEarly whether to run the action now if Hibernate already has its connection, because the hook does not see the statements that run in Hibernate's {@code Session.doWork}
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
@@ -112,13 +111,13 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     String name = method.getName();
     if (name.equals("hashCode")) {
       return System.identityHashCode(proxy);
-    } else if (name.equals("equals")) { // Spring closes a connection that differs from its own
+    } else if (name.equals("equals")) { // equal the original, or Spring would close it as a foreign connection
       return arguments != null
           && (proxy == arguments[0] || original.getConnection().equals(arguments[0]));
     } else if (name.equals("getTargetConnection")) {
       return original.getConnection();
     } else if (name.equals("close") && hasEnded) {
-      return null; // a callback releases it, and the manager closes the original
+      return null; // ignore a callback's release; the transaction manager closes the original
     } else if (STATEMENTS.contains(name)) {
       fire();
     }
@@ -198,7 +197,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
         try {
           if (runsEarly
               && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) { // not lazy
+              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) { // not a lazy connection proxy
             hook.fire();
           }
         } catch (SQLException broken) {

@@ -62,7 +62,7 @@ public final class UnknownProperties implements SmartInitializingSingleton {
       if (source instanceof IterableConfigurationPropertySource names) {
         names.stream()
             .filter(name -> PREFIX.isAncestorOf(name) && !known.contains(letters(name)))
-            .filter(name -> !isEmpty(names, name)) // Boot does not record that it has bound those
+            .filter(name -> !isEmpty(names, name)) // Boot does not record empty values as bound
             .filter(name -> !isEnvironment || OWN_GROUP.matcher(letters(name)).matches())
             .forEach(name -> unknown.add(name.toString()));
       }

@@ -128,7 +128,7 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
   /**
    * {@inheritDoc}
    *
-   * <p>Each event is marked before its parked row is deleted, because an unpublished event without
+   * <p>Each event is marked as published before its parked row is deleted, because an unpublished event without
    * that row would be sent.
    */
   @Override

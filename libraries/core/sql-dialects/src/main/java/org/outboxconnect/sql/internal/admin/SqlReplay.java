@@ -14,8 +14,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * Makes published rows unpublished again, in the order of their positions. Column {@code replay}
- * gets the headers that the relay adds, which also shows what a repeated replay can skip. A
+ * Replays events by making their published rows unpublished again, in the order of their positions, so that the relay sends them once more. It stores the replay's headers in the column {@code replay}, and the relay adds them to the record. If the same replay is run again, that column also shows which rows it has already handled and can skip. A
  * discarded event is replayed only if it is selected by its ID.
  */
 final class SqlReplay implements OutboxAdmin.Replay {

@@ -14,7 +14,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One call of a container's listener. It gives {@link InboxAdvice} access to the records, and
+ * One call of a container's listener, which leads to an {@code @Idempotent} method ("the method" below). This object gives {@link InboxAdvice} access to the records, and
  * delays the method's acknowledgment until after the commit. The method may acknowledge from any
  * thread.
  */
@@ -82,11 +82,11 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      runAfterCallbacks(); // a callback can throw after the commit, and before it acknowledges
+      runAfterCallbacks(); // also if a transaction callback threw after the commit, before acknowledging
     }
     synchronized (this) {
       isRunning = false;
-      if (!isInTransaction) { // otherwise the container has begun it
+      if (!isInTransaction) { // an open transaction is the container's; afterCompletion then sends
         sendDeferred();
       }
     }
@@ -126,7 +126,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Sets the action that runs before a late acknowledgment is passed to the container. It gets the
+   * Sets the action that runs before a late acknowledgment is passed to the container. An acknowledgment is late if it comes after {@link ManualAcks} has removed the inbox rows of the unacknowledged records. The action gets the
    * number of acknowledged records, and runs only if the transaction commits.
    */
   synchronized void beforeLateAcknowledgment(IntConsumer action) {
@@ -212,9 +212,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Passes an acknowledgment to the container, or defers it while the transaction is open. If late
-   * inbox rows must be written, it also waits for the listener's end, because a callback of the
-   * commit still holds its connection.
+   * Passes an acknowledgment to the container, or defers it while the transaction is open. If the acknowledgment is late, so that inbox rows must be written for it, it is also deferred until the listener has returned. That write needs a new transaction, and during a callback of the commit the finished transaction still holds its connection.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);

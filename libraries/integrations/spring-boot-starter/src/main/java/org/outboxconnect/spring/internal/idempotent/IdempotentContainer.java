@@ -143,8 +143,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns where a record was first delivered. Its retry headers count only if they name a topic
-   * of the main container, because a forwarded record can carry those of another listener's topic.
+   * Returns where a record was first delivered. The record's retry headers are used only if they name a topic of the main container, because a forwarded record can still carry the retry headers of another listener.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
@@ -185,8 +184,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns a reader for each of the container's SQL inboxes, for pruning to check. A container
-   * without a group is checked like a group without offsets.
+   * Describes what this container reads, once for each of its SQL inboxes. Before old inbox rows are pruned, these descriptions are used to check that Kafka cannot redeliver the records. A container without a group is checked like a group that has no committed offsets.
    */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();

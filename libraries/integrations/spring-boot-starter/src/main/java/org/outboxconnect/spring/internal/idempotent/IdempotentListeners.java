@@ -41,9 +41,7 @@ import org.springframework.kafka.retrytopic.DestinationTopic;
 import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 
 /**
- * Finds the {@link Idempotent} methods. It adds the advice after the transaction's, which an
- * advisor bean cannot guarantee, and then gives their {@code @KafkaListener} a container
- * post-processor.
+ * Finds the {@link Idempotent} methods. It adds {@link InboxAdvice} to their beans after the transaction advice, so that the inbox is written inside the transaction. This class is a bean post-processor because an advisor bean cannot guarantee that order. It then gives each method's {@code @KafkaListener} a container post-processor, which installs the inbox in the listener's containers.
  */
 @SuppressWarnings("serial") // Spring never serializes a post-processor
 final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProcessor
@@ -119,8 +117,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     requireDistinctIds(methods);
     methods.forEach(each -> claimed.add(each.method));
-    // Register each post-processor only once, because Spring Kafka asks again for each method that
-    // this one overrides.
+    // Register each post-processor only once, because Spring Kafka calls this enhancer again for each method that the listener method overrides.
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),

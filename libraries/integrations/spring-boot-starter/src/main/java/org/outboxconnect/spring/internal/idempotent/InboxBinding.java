@@ -36,9 +36,9 @@ import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 
 /**
- * The inbox of one method under one consumer name.
+ * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs under which its records are stored there.
  *
- * @param replays decides which replays address that consumer name
+ * @param replays derives a new ID for an event that a replay sends again for this consumer, so that the event is applied once more
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -100,7 +100,7 @@ record InboxBinding(
     if (source.isPresent()) {
       String schema = properties.getInbox().getSchema();
       if (context.getBeanProvider(DataSource.class).stream().count()
-          > 1) { // the primary one has its inbox
+          > 1) { // a sole data source is the primary, which already has its inbox
         context
             .getBeanProvider(Migrations.class)
             .ifAvailable(migrations -> migrations.migrateInbox(source.get()));
@@ -149,8 +149,7 @@ record InboxBinding(
     String key = method.idOf(arguments);
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
-    // Watch for an ID that different records reuse. With a business key, compare the method instead
-    // of the content, because duplicates may differ but go to the same method.
+    // Watch for an ID that different records reuse, by comparing checksums of the records. If the ID comes from a business key (the id expression of @Idempotent), compare the listener methods instead. Real duplicates of such a key may differ in content, but they go to the same method.
     reused.note(
         ids.get(0),
         key == null ? checksum(record) : method.method.hashCode(),
@@ -161,7 +160,7 @@ record InboxBinding(
     return ids.stream().map(id -> replays.idFor(id, replay)).toList();
   }
 
-  /** Whether an earlier release has recorded the record under an ID that has lost digits. */
+  /** Whether an earlier release has recorded the record under a truncated ID. Releases up to 0.7.0 lost digits when they parsed an {@code eventId} whose groups of digits do not have the lengths of a UUID's. */
   boolean wasAppliedEarlier(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
     if (RecordIds.truncatedUuid(record.headers().lastHeader(HeaderNames.EVENT_ID)) == null
@@ -205,7 +204,7 @@ record InboxBinding(
   }
 
   private static int checksum(ConsumerRecord<?, ?> record) {
-    int headerNames = 0; // a listener that requeues a record usually adds one
+    int headerNames = 0; // included because a listener that requeues a record usually adds a header
     for (Header header : record.headers()) {
       headerNames +=
           ADDED_IN_TRANSIT.stream().anyMatch(header.key()::startsWith)

@@ -72,7 +72,7 @@ final class ListenerAdapters {
     }
   }
 
-  /** Runs the filter before the {@link Delivery} is created, because it can return another list. */
+  /** Runs the filter before the {@link Delivery} is created, because the filter can return another list of records. */
   private static final class FilteredBatches
       extends FilteringBatchMessageListenerAdapter<Object, Object> {
     @SuppressWarnings("unchecked")

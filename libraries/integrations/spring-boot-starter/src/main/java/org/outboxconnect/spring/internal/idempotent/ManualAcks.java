@@ -31,14 +31,11 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The method's
- * writes commit either way: it may acknowledge later, or only every nth record, and a rollback
- * would then lose them.
+ * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The listener method's own writes commit whether or not it acknowledges. They are not rolled back, because the method may acknowledge later, or only every nth record, and a rollback would then lose those writes.
  *
  * <p>When the method returns without acknowledging, a transaction callback may still do so. The row
  * must then commit with the effect, or a crash after the commit would repeat that effect. So if the
- * application has registered a callback, the row is removed only after the transaction; otherwise
- * it is removed within it.
+ * application has registered a callback, the row is removed only after the transaction; without such a callback, the row is removed within the transaction.
  */
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
@@ -64,8 +61,7 @@ final class ManualAcks {
 
   /**
    * Whether the inbox rows of unacknowledged records are removed. A method that gets the
-   * acknowledgment only among its headers keeps them, except under {@code outbox.strict}. It may
-   * take the headers for another purpose, never acknowledge, and rely on its rows alone.
+   * acknowledgment only among its headers keeps its rows, except under {@code outbox.strict}. The reason is that such a method may take the headers for another purpose, never acknowledge, and rely on the inbox rows alone to skip redelivered records.
    */
   private final boolean removesRows;
 
@@ -148,7 +144,7 @@ final class ManualAcks {
       } else {
         rollBack(ids, acknowledged);
       }
-    } else if (remove(List.of(UUID.randomUUID()))) { // shows that it may delete, and can commit
+    } else if (remove(List.of(UUID.randomUUID()))) { // a trial delete: proves the privilege, and that the transaction has not failed
       delivery.afterCallbacks(() -> removeAfterCallbacks(delivery, ids));
     } else {
       rollBack(ids, acknowledged);
@@ -227,8 +223,7 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and returns false if the transaction has failed. It remembers a denial,
-   * because a tenant's privileges are unknown at start. The retry after a denial keeps its row.
+   * Removes inbox rows, and returns false if the transaction has failed. If the database denies the DELETE, this method remembers that, because the privileges in a tenant's database cannot be checked at start. When the record is then retried, no removal is attempted, so the record keeps its inbox row.
    */
   private boolean remove(List<UUID> ids) {
     try {
@@ -248,7 +243,7 @@ final class ManualAcks {
 
   /**
    * Writes the inbox rows of records that were acknowledged late, in a new transaction. It does
-   * nothing inside another transaction, where it could wait for that one's row or connection. A
+   * nothing inside another transaction, because it could wait for an inbox row or a connection that the other transaction holds. A
    * failure is only logged, because it must not prevent the acknowledgment.
    */
   private void recordLate(List<UUID> ids) {

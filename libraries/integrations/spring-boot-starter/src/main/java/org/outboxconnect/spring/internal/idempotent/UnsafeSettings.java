@@ -27,7 +27,7 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 /**
  * Finds the settings that could commit an inbox row although the listener's work is incomplete. It
  * accepts only the properties and adapters that {@code ListenerModesIT} or {@code IdempotentIT}
- * tests, so those of a later Spring Kafka are reported.
+ * tests, so it also reports the use of any property or adapter that a later version of Spring Kafka adds.
  */
 final class UnsafeSettings {
   private static final Set<String> PROVEN_PROPERTIES =
@@ -83,7 +83,7 @@ final class UnsafeSettings {
     }
     if (Singletons.anyMatch(beans, KafkaOperations.class, each -> each.isTransactional())
         || Singletons.anyMatch(beans, ProducerFactory.class, each -> each.transactionCapable())) {
-      problems.add(KAFKA_TRANSACTIONS); // a template commits after the database
+      problems.add(KAFKA_TRANSACTIONS); // a template's Kafka transaction commits after the database's
     }
     if (Stream.of(properties.getAdviceChain()).anyMatch(TransactionInterceptor.class::isInstance)) {
       problems.add(OUTER_TRANSACTION);

@@ -140,8 +140,7 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   /**
    * Decides what to do after a failure. The listener's attributes take precedence over the policy.
-   * A deserializer's own exception takes precedence over its wrapper, so that a rule for invalid
-   * payloads does not cover an outage of a schema registry.
+   * If deserialization has failed, the attributes are first matched against the deserializer's own exception. They are matched against the {@link DeserializationFailure} that wraps it only if the policy does not say to wait. A rule for invalid payloads therefore does not apply to an outage of a schema registry.
    */
   static FailureAction action(
       Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {

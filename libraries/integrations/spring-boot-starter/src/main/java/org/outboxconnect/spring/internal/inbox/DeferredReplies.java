@@ -19,8 +19,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. Spring
- * Kafka sends it when the method returns, and a listener's own transaction has committed by then. A
+ * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. Spring Kafka sends the reply when the method returns. An ordinary listener's transaction has committed by then, but the inbox transaction is still open, so the reply has to be deferred. A
  * reply to one of {@code outbox.kafka.topics} is written in the inbox transaction instead.
  */
 final class DeferredReplies implements MethodInterceptor {
@@ -52,7 +51,7 @@ final class DeferredReplies implements MethodInterceptor {
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
-          public void afterCompletion(int status) { // also if another callback throws
+          public void afterCompletion(int status) { // unlike afterCommit, runs even if another callback throws
             if (status == STATUS_COMMITTED) {
               send(call);
             }

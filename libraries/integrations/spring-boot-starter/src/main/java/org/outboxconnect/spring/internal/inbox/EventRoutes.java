@@ -60,8 +60,7 @@ final class EventRoutes {
     }
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
-      // Read subtypes that inherit their event type as their supertype, because only the mapper can
-      // tell them apart.
+      // If a subtype inherits its event type, deserialize its events as the supertype. The event type does not identify the subtype then, so only the JSON mapper can choose it.
       Class<?> readAs =
           event
               .flatMap(EventClass::typeInheritedFrom)
@@ -152,8 +151,7 @@ final class EventRoutes {
   }
 
   /**
-   * Finds a former event type of one of these classes that the other method reads as a different
-   * event class.
+   * Finds an event type that one of this method's event classes lists in {@code formerTypes}, and that the other listener method reads as a different event class.
    */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()

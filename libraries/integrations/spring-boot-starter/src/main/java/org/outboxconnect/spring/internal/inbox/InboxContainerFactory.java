@@ -37,9 +37,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. The application's default
- * factory builds a container that is never started, so its converter, filter and settings still
- * apply.
+ * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. It lets the application's default factory build a container, and takes the listener and the settings from that container without ever starting it. This way, the default factory's converter, filter and settings still apply.
  */
 final class InboxContainerFactory
     implements KafkaListenerContainerFactory<MessageListenerContainer> {

@@ -89,9 +89,7 @@ final class InboxPruning implements HousekeepingTask {
   }
 
   /**
-   * Whether a reader's own cluster could redeliver pruned events, logging the reasons if so. It
-   * needs a separate check, because in another cluster a topic of the same name has its own
-   * retention.
+   * Whether the Kafka cluster of an {@code @Idempotent} listener could redeliver events whose inbox rows would be pruned. If so, it logs the reasons. A listener that reads another cluster than the pruner needs this separate check, because a topic of the same name has its own retention there.
    */
   private boolean canBeRedelivered(Reader reader) throws SQLException {
     List<PruneReason> reasons =

@@ -30,9 +30,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Tells the {@link ListenerGuard} what transactional methods and templates ask for. Spring has no
- * callback for joining a transaction, and its {@code validateExistingTransaction} would change the
- * application's other transactions too.
+ * Tells the {@link ListenerGuard} which database and isolation level a transactional method or a transaction template asks for. The guard fails a listener if its inbox transaction cannot provide them. This class wraps parts of the application's beans, because Spring has no callback for joining a transaction. Spring's {@code validateExistingTransaction} is not used, because it would affect the application's other transactions too.
  */
 final class JoinObserver implements BeanPostProcessor {
 
@@ -190,7 +188,7 @@ final class JoinObserver implements BeanPostProcessor {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
       if (qualifier.isEmpty()
           && SpringInternals.MANAGER_NAME.on(interceptor) instanceof String name) {
-        qualifier = name; // as a repository's transactionManagerRef
+        qualifier = name; // set, for example, by a repository's transactionManagerRef
       }
       TransactionManager manager =
           qualifier.isEmpty()

@@ -30,7 +30,7 @@ final class ListenerContexts {
     this.transactions = transactions;
   }
 
-  /** Checks the transaction managers of a consumer, and gives each further database an inbox. */
+  /** Checks the transaction managers of a consumer, and installs an inbox in each of their databases other than the primary one. */
   synchronized void prepare(Dispatch dispatch) {
     if (prepared.add(transactions.dataSource(""))) {
       transactions.observeTransactionalBeans();
@@ -56,8 +56,7 @@ final class ListenerContexts {
   }
 
   /**
-   * Returns the combined context of a consumer. It is null if the consumer needs none, and may then
-   * apply a whole poll in one transaction.
+   * Returns the combined context of a consumer. The result is null if the consumer needs no context. Such a consumer may apply a whole poll in one transaction.
    */
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =

@@ -58,7 +58,7 @@ final class ListenerGuard {
     final ListenerTransaction declared;
 
     /**
-     * The router whose target must not change during the call. It is null if there is none, or once
+     * The routing data source whose selected database must not change during the call. It is null if there is none, or once
      * a change of its key would have no effect anyway.
      */
     @Nullable AbstractRoutingDataSource router;
@@ -78,8 +78,7 @@ final class ListenerGuard {
               .filter(
                   any -> !declared.isDeclared() || source instanceof LazyConnectionDataSourceProxy);
       this.target = found.flatMap(DataSources::currentTarget);
-      // Ask twice, and ignore a router that gives another answer each time, as one that balances
-      // load does.
+      // Ask the router for its target a second time, and do not watch the router if the answers differ. A router that balances load chooses another target each time.
       this.router =
           found.filter(each -> DataSources.currentTarget(each).equals(target)).orElse(null);
     }
@@ -168,8 +167,7 @@ final class ListenerGuard {
   }
 
   /**
-   * Refuses a listener that has locked a table at REPEATABLE READ or above. On PostgreSQL the inbox
-   * insert takes the snapshot, which is then older than the lock.
+   * Refuses a listener that has locked a table at REPEATABLE READ or above. On PostgreSQL, the insert into the inbox takes the transaction's snapshot before the listener runs. The snapshot is therefore older than the lock, and the listener could read outdated rows despite the lock.
    */
   private void requireNoTableLock(DataSource source, Connection connection, int declared)
       throws SQLException {

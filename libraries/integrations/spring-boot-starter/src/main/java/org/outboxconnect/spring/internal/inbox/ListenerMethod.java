@@ -188,8 +188,7 @@ final class ListenerMethod {
   }
 
   /**
-   * Whether the method takes a message. One without an event type may be meant for this method, so
-   * it is not skipped.
+   * Whether the method takes a message. A message without an event type counts as taken, because it may be meant for this method, and so must not be skipped silently.
    */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())

@@ -118,7 +118,7 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Lets the guard observe the application's transactional beans. Call it once, when the first
+   * Lets the {@link ListenerGuard} observe the application's transactional beans. Call it once, when the first
    * listener is registered.
    */
   void observeTransactionalBeans() {

@@ -7,8 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Notices a second service that has found the first one's outbox off its search path. The relay of
- * one service would park the records of the other.
+ * Detects that this service is about to use an outbox that another service has created, in a schema outside this service's search path. If two services shared an outbox, the relay of one service would park the records of the other.
  *
  * <p>A service is told from another by the first schema of its search path. The starter records
  * that schema in a comment when it creates the outbox, because every role can read comments.
@@ -24,7 +23,7 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
       FROM pg_catalog.pg_namespace AS home JOIN pg_catalog.pg_class AS class ON relnamespace = home.oid
       WHERE nspname = ? AND relname = 'outbox_pkey'""";
 
-  /** The schema need not exist yet, because the application may create it later in its start. */
+  /** Returns the first schema of the search path, which identifies this service. The schema need not exist yet, because the application may create it later in its start. */
   private static final String OWN_SCHEMA =
       """
       SELECT CASE WHEN first IN ('$user', '') THEN coalesce(current_schema(), '')::text ELSE first END
@@ -44,7 +43,7 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   }
 
   /**
-   * The follow-up of the migrations that records this service. Only a first installation runs it.
+   * Returns a function that gives the SQL to run after each migration. After version 1, that SQL records this service as the outbox's creator, so only a first installation records it.
    */
   IntFunction<String> record() {
     String statement = jdbc.queryForObject(WRITE, String.class, MARK + ownSchema());

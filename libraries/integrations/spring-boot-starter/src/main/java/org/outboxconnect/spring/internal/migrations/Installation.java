@@ -26,7 +26,7 @@ final class Installation {
 
   /**
    * Checks that the outbox's append function exists. It does not look for the table, because the
-   * writer calls only functions, and an adopted table has them even after it is dropped.
+   * writer calls only functions, and the functions can exist without the table: an adopted table (an application's own table that forwards its inserts to an outbox) keeps its functions even after it is dropped.
    */
   private static final String HAS_WRITE_FUNCTION =
       """
@@ -84,9 +84,7 @@ final class Installation {
   }
 
   /**
-   * Works like {@link #locate}, but only for a part that has exactly one installation. It serves an
-   * application whose connections may have another search path than this one. If there are several
-   * installations, the one in outbox_connect may belong to another service.
+   * Works like {@link #locate}, but locates the outbox or the inbox only if the database has exactly one installation of it. This method is for an application whose own connections may have another search path than the connection that is used here. If there are several installations, it chooses none, because the one in outbox_connect may belong to another service.
    */
   void locateUnlessSeveral() {
     if (homes(SchemaScripts.OUTBOX).size() == 1) {
@@ -98,9 +96,7 @@ final class Installation {
   }
 
   /**
-   * Whether the database has nothing, or only what a first installation has after its first commit:
-   * the latest outbox on the search path. Another instance may be about to commit the inbox, or may
-   * have crashed.
+   * Whether the first installation is still incomplete. That is the case if the database has no inbox, and either no outbox or the latest outbox on the search path. A first installation commits the outbox before the inbox, so in the second case another instance may be about to commit the inbox, or may have crashed in between.
    */
   boolean isFirstUnfinished() {
     Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
