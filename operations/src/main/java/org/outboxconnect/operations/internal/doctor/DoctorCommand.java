@@ -127,8 +127,7 @@ public final class DoctorCommand extends Subcommand {
   }
 
   /**
-   * Adds what only the monitor's rules find. It is advice, so that the exit code stays as in
-   * earlier releases.
+   * Applies the monitor's rules, and adds the problems that doctor's own checks have not found. They are reported as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
    */
   private void advise(Context context, Report report, List<String> tables) {
     if (tables.isEmpty()) {

@@ -26,7 +26,7 @@ final class GrantChecks {
                      AND starts_with(prosrc, '-- Made by outbox_create') AND NOT has_function_privilege(role, pg_proc.oid, 'EXECUTE')) END
       """;
 
-  /** An administrator is a member too, but only to pass the role on. */
+  /** Lists the members of a role that do not inherit its privileges. It leaves out members with the ADMIN OPTION, because an administrator is a member only in order to grant the role to others. */
   private static final String NOT_INHERITING =
       """
       SELECT DISTINCT member::regrole::text FROM pg_auth_members
@@ -108,7 +108,7 @@ final class GrantChecks {
 
   private void writersWithoutInheritance() throws SQLException {
     String writer = roles.name("writer");
-    // From PostgreSQL 16 on, each grant has its own setting.
+    // From PostgreSQL 16 on, INHERIT is a setting of each grant. In older versions, it is an attribute of the member role.
     boolean isPerGrant = database.number("SHOW server_version_num") >= 160_000;
     for (String member : database.query(NOT_INHERITING, row -> row.getString(1), writer)) {
       report.advise(

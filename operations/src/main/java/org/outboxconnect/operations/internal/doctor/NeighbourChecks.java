@@ -32,8 +32,7 @@ final class NeighbourChecks {
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";
 
   /**
-   * Tells whether a pgoutput slot has no reader at the moment. That can indicate a failing
-   * subscriber, which is connected only for moments, every five seconds.
+   * Tells whether a pgoutput slot has no reader at the moment. That can indicate a failing logical replication subscriber, because such a subscriber reconnects every five seconds and stays connected only for a moment.
    */
   private static final String IS_UNREAD =
       "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";
@@ -93,7 +92,7 @@ final class NeighbourChecks {
         connector.model().database(), context.database().url().database());
   }
 
-  /** The prefixes of the messages that writers, or the heartbeats of released presets, emit. */
+  /** Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit such messages, and so does the heartbeat query in some released presets. */
   private static List<String> messagePrefixes(List<Outbox> outboxes, List<Relay> relays) {
     Stream<String> heartbeats =
         relays.stream()

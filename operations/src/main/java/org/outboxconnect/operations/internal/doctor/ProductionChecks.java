@@ -125,7 +125,7 @@ record ProductionChecks(Context context, Report report) {
             "Every client can read, write and delete events",
             "set authorizer.class.name, and " + step(2));
       } else if (!(e.getCause() instanceof AuthorizationException)) {
-        // Rethrow anything but a denied request, which proves that the brokers have an authorizer.
+        // Rethrow every failure except a denied request. A denial is fine, because it proves that the brokers have an authorizer.
         throw e;
       }
     }

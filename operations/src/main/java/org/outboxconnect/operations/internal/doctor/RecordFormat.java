@@ -6,8 +6,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Reports the findings whose fix changes the format of the records. For an adopted table they are
- * only advice, because its consumers depend on that format.
+ * Reports the findings whose fix changes the format of the records. If the relay serves an adopted table, they are only advice, because that table's existing consumers depend on the format. An adopted table is an application's own outbox table whose inserts a trigger forwards to a standard outbox.
  */
 record RecordFormat(Context context, Report report, Relay relay) {
 

@@ -71,8 +71,7 @@ final class RelayChecks {
   private List<Connector> connectorsOf(Outbox state, List<Connector> candidates)
       throws SQLException {
 
-    // Count a CDC connector only if the outbox is published or needs a slot. Every outbox has a
-    // slot name, which may belong to the connector of another outbox.
+    // Count a CDC connector only if the outbox is published or needs a slot. A matching slot name is not enough: every outbox has a slot name, even if it uses no slot, and that name may belong to the connector of another outbox.
     List<Connector> found =
         Connector.relaying(state, context.database().url(), candidates).stream()
             .filter(

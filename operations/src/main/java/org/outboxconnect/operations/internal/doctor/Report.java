@@ -50,7 +50,7 @@ final class Report {
   }
 
   /**
-   * The name of the rule for parked events that was released for the stores other than PostgreSQL.
+   * The name of the rule for parked events on stores other than PostgreSQL. It differs from the rule's name on PostgreSQL, and is kept because released versions use it.
    */
   static final String EVENTS_PARKED = "events-parked";
 
@@ -175,8 +175,7 @@ final class Report {
   }
 
   /**
-   * Notes that the rules about trends were not checked. They are not among the other unchecked
-   * things, because no option or privilege lets this command check them.
+   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These rules need the history that only the monitor has. They are reported separately from the other omitted checks, because no option or privilege lets this command check them.
    */
   void omitTrends() {
     hasTrends = true;

@@ -11,8 +11,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 record SpaceChecks(PostgresDatabase database, Report report) {
 
   /**
-   * Finds a table or its TOAST table with over 32 MB, in which vacuum has counted fewer rows than a
-   * tenth of the pages. So nine tenths of those are empty.
+   * Finds those of our tables that are mostly empty. A table counts if it, or its TOAST table, is larger than 32 MB and vacuum has counted at most one row for every ten pages. At least nine tenths of the pages must then be empty.
    */
   private static final String MOSTLY_EMPTY =
       """

@@ -15,8 +15,7 @@ final class StoreChecks {
   private StoreChecks() {}
 
   /**
-   * Runs the checks, and passes on each finding at once. A check that fails thus keeps the findings
-   * before it, which often show why it has failed.
+   * Runs the checks, and passes on each finding at once. If a check throws, the caller therefore still has the earlier findings, which often show why that check has failed.
    */
   static void run(StoreAdmin store, Consumer<Finding> findings) {
     store.check().forEach(findings);

@@ -6,9 +6,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 
 /**
- * Finds members of a shared role, such as {@code outbox_writer}, that seem to be meant for an
- * outbox to which that role gives no access. Such a grant gives access to another database's outbox
- * instead.
+ * Finds roles that were probably granted the wrong outbox role. A shared role, such as {@code outbox_writer}, exists once for the whole server, whereas an installation's own roles have a suffix, as in {@code outbox_writer_shop}. A grant is reported if the member seems to be meant for one outbox, but the shared role gives it access to the outbox of another database instead.
  */
 record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 

@@ -9,14 +9,12 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
- * Finds write functions that differ from what the schema would generate now. A migration leaves
- * them so if another role owns their outbox, or if a function of the user's has one of their names.
+ * Finds write functions that differ from what the schema would generate now. A migration does not regenerate the write functions if another role owns their outbox, or if one of the user's own functions has the name of a write function.
  */
 record WriterChecks(PostgresDatabase database, Report report) {
 
   /**
-   * Generates the write functions of an outbox. This runs DDL only for a function that would
-   * change, so in a read-only transaction it fails exactly if one is outdated.
+   * Generates the write functions of an outbox. The generator runs DDL only for a function that would change. In a read-only transaction, this query therefore fails if and only if a write function is outdated.
    */
   private static final String GENERATE =
       "SELECT outbox_generate_writers(entry) FROM outbox_registry AS entry WHERE outbox_table = ?::regclass AND outbox_is_outbox(outbox_table)";

@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
-/** The options of {@code install} that become a call of {@code outbox_adopt}. */
+/** The options of {@code install} that become a call of {@code outbox_adopt}. That procedure adopts an application's own outbox table: it adds a trigger that forwards each insert to a standard outbox. The relay that has published the application's table so far is called the previous relay. */
 final class Adoption {
 
   private static final List<String> ARGUMENTS =
@@ -86,8 +86,7 @@ final class Adoption {
   }
 
   /**
-   * Returns the outbox with the names of the previous relay's slot and publication, which an outbox
-   * without a slot takes over.
+   * Returns a copy of the outbox that has the names of the previous relay's slot and publication. An outbox that has no slot yet takes over that slot and that publication.
    */
   Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));
@@ -113,7 +112,7 @@ final class Adoption {
   }
 
   /**
-   * Lets the database refuse or describe the adoption, in a transaction that is rolled back.
+   * Tries the adoption as a dry run, in a transaction that is rolled back. The database either refuses the adoption, or describes it in notices and warnings, which are added to the plan.
    *
    * @param preparation the earlier steps of the plan that the adoption needs
    */
@@ -156,8 +155,7 @@ final class Adoption {
   }
 
   /**
-   * Returns the SQL type to which an argument is cast. For an argument without a type, PostgreSQL
-   * could prefer another role's overload.
+   * Returns the SQL type to which an argument is cast. Without the cast, PostgreSQL could choose an overload of {@code outbox_adopt} that another role has created.
    */
   private static String typeOf(String parameter) {
     return switch (parameter) {

@@ -11,7 +11,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
-/** The options of {@code uninstall} that become a call of {@code outbox_end_adoption}. */
+/** The options of {@code uninstall} that become a call of {@code outbox_end_adoption}. That function undoes an {@link Adoption}, so that the inserts into an application's own outbox table stop being forwarded to a standard outbox. */
 final class AdoptionEnd {
 
   @Option(

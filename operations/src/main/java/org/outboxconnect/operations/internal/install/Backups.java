@@ -15,9 +15,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.Tables;
 
 /**
- * Keeps the backups of a database working. A dump reads payloads, so {@code install} grants read
- * access only to the database's owner, and only if all events are that role's own. For other roles
- * it prints the grant.
+ * Keeps the backups of a database working. A role that runs {@code pg_dump} must be able to read our tables, but that also reveals the events' payloads. {@code install} therefore grants read access only to the database's owner, and only if that role writes all the events. For other roles it prints the GRANT statement instead of running it.
  */
 final class Backups {
 
@@ -64,8 +62,7 @@ final class Backups {
    */
   void planOutbox(Migrations outbox, Roles roles, Set<String> writers) throws SQLException {
     boolean isNew = outbox.installed() == 0;
-    // Also look for writers among the shared roles if they will be granted the new roles. The roles
-    // can have members before the installation exists.
+    // Also look for writers among the members of the server-wide roles, such as outbox_writer, if those roles will be granted this installation's new roles. The roles can have members before the installation exists.
     List<Roles> groups =
         isNew && Roles.isFirst(database) ? List.of(roles, Roles.SHARED) : List.of(roles);
     boolean hasOtherWriters =

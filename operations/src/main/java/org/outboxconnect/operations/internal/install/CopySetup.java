@@ -83,8 +83,7 @@ final class CopySetup {
    */
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
-    // Count a slot as this outbox's own only if it is adopted. Otherwise an existing slot of the
-    // same name also serves another outbox.
+    // Count an existing slot as this outbox's own only if --adopt takes it over from the previous relay. In any other case, an existing slot with the planned name also serves another outbox.
     CopyAdvice advice =
         CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
     if (advice == null || mayHaveCopySetting(table)) {

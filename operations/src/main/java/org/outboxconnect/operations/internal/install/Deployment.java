@@ -76,8 +76,7 @@ final class Deployment {
   }
 
   /**
-   * Selects the connectors that count as this outbox's existing relay. An unconfirmed connector
-   * counts only if something actually reads this outbox, and it is never changed.
+   * Selects the connectors that count as this outbox's existing relay. A connector is unconfirmed if its settings fit this outbox but could also refer to another database; see {@link Readers}. Such a connector counts only if something actually reads this outbox, and it is never changed.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -263,8 +262,7 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // Remove the table filters, the guardrails and the heartbeat query. OutboxCdcSource ignores
-      // them, or rejects a list that leaves out a later outbox.
+      // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query. OutboxCdcSource either ignores such a setting or, in the case of a table list, rejects it once it leaves out an outbox that is added later.
       result
           .config()
           .keySet()

@@ -16,8 +16,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
 /**
- * The table in which Flyway or Liquibase has recorded our migrations. Without an entry for a
- * migration that we apply, the tool would run it again and fail.
+ * The table in which Flyway or Liquibase has recorded our migrations. {@code install} adds an entry there for each migration that it applies. Without that entry, Flyway or Liquibase would run the migration again and fail.
  */
 record History(String table, boolean isFlyway) {
 

@@ -156,7 +156,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Names the installation that was chosen among several. This is only a warning, because a script
+   * Tells the user which installation was chosen, if the database has several. This is only a warning, because a script
    * must keep working when another service installs its outbox.
    */
   private static void warnOfOtherInstallations(Plan plan, Migrations chosen) throws SQLException {
@@ -248,7 +248,7 @@ public final class InstallCommand extends Subcommand {
 
   /**
    * Plans the outbox, its roles and its relay. Returns false if the outbox needs {@code recover};
-   * the plan then ends after the upgrade that this command needs.
+   * the plan then ends after the schema upgrade, which {@code recover} needs.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
@@ -323,7 +323,7 @@ public final class InstallCommand extends Subcommand {
       options.explicitTopics.topics().ifPresent(setup::planTopics);
     }
     if (adoption.isRequested()) {
-      // Adopt before creating the slot, so that a refused adoption leaves nothing that retains WAL.
+      // Plan the adoption, which forwards the inserts of the user's own table to this outbox, before the slot is created. If the database refuses the adoption, no slot is then left behind to retain WAL.
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
@@ -413,9 +413,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether an event trigger could refuse the DDL with which a relay registers. If install does not
-   * create the connector, another kind of relay may follow, so only a trigger that can raise an
-   * error counts, and not one that merely audits.
+   * Whether an event trigger could refuse the DDL that a relay runs when it registers. If so, install prepares the write functions for that relay in advance. If install does not create the connector, the user may deploy another kind of relay than the one it prepares for. In that case, only a trigger that can raise an error counts, and a trigger that merely audits does not.
    */
   private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
       throws SQLException {

@@ -66,7 +66,7 @@ public final class LeftoverSlot {
   }
 
   static String remedy(Context context, Outbox outbox) throws SQLException {
-    // Only its connector shows whose a slot is that something reads.
+    // Include --connect in the hint if something is reading the slot. Only the settings of the reading connector then show which outbox the slot belongs to.
     boolean needsConnect =
         context.hasConnect() || !outbox.slots(context.database(), "active").isEmpty();
     return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install%4$s --slot %1$s --publication %2$s%3$s`"
@@ -115,8 +115,7 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Whether the installation in use knows the slot only from its migrations. V5 records a slot with
-   * the default name, because it cannot tell a new installation from an upgrade.
+   * Whether the installation that this command works on has a record of the slot only because its migrations ran again, although none of its outboxes uses the slot. Migration V5 records an existing slot that has the default name, because it cannot tell a new installation from an upgrade.
    */
   private static boolean isMigratedAgain(PostgresDatabase database, String home, String slot)
       throws SQLException {

@@ -37,7 +37,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
 
   /**
-   * The number of tables that each outbox has and that the inventory does not list: the outbox
+   * The number of tables that each outbox has and that the inventory of installed objects does not list: the outbox
    * table and the table of its parked events.
    */
   private static final int TABLES_OF_AN_OUTBOX = 2;
@@ -136,7 +136,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return installed >= 7;
   }
 
-  /** Whether the schema lists its objects itself. */
+  /** Whether the installed version has an inventory, which is a function such as {@code outbox_installed_objects()} that lists the objects of the installation. */
   boolean hasInventory() {
     return installed > SchemaPart.of(part).markers().size();
   }
@@ -299,8 +299,7 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /**
    * Records a possible gap for each outbox that needs recovery, together with the migration that
-   * creates the registry. The new registry does not know that a slot has existed, so a later run
-   * would otherwise create a new one.
+   * creates the registry. The new registry does not know that a slot has existed, so without the recorded gap a later run of {@code install} would simply create a new slot.
    */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();

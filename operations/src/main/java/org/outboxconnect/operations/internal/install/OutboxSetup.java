@@ -93,7 +93,7 @@ final class OutboxSetup {
         "SET outbox.role_suffix = '%s';".formatted(roles.suffix().replaceFirst("_", "")));
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
-      // Grant the new roles to the shared ones in the transaction that creates them. After an
+      // Grant the new roles to the shared roles (the server-wide ones without a suffix, such as outbox_writer) in the transaction that creates the new roles. After an
       // interruption, a second run would not know that these grants are missing.
       int block = Sql.files(home, ROLES).size();
       statements.set(block, statements.get(block) + roles.aliases(database));
@@ -170,8 +170,7 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept binary payloads and tombstones. Writers, and the adoption of a
-   * bytea column, then need not wait until the connector registers.
+   * Plans to let the outbox accept binary payloads and tombstones. Writers then need not wait until the connector registers. Nor does the {@link Adoption} of an existing table whose payload column is a bytea.
    */
   void planBinary() {
     String table = target.planned().table();
@@ -182,7 +181,7 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept these explicit topics. A relay that has registered keeps its own
+   * Plans to let the outbox accept these explicit topics, which are the topics that a writer may name directly instead of through the aggregate type. A relay that has registered keeps its own
    * list.
    */
   void planTopics(ExplicitTopics topics) {
@@ -302,8 +301,7 @@ final class OutboxSetup {
   }
 
   /**
-   * Declares the relay as its first start would, so that this start changes no function. It follows
-   * the slot, because a declared relay without one looks like a loss.
+   * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its first start. That start then does not have to change any write function. Plan this step after the slot is created, because a registered CDC relay without a slot looks as if its slot was lost.
    */
   void planCdcSource(boolean readsMessages) {
     String table = target.planned().table();

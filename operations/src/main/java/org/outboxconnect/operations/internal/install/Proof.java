@@ -94,7 +94,7 @@ final class Proof {
         target.relay() == Relay.CDC ? slotsPassNow() : () -> true);
   }
 
-  /** Whether the relay skips a test event that it could not send. */
+  /** Whether this connector skips a test event that it cannot send, so that the test event cannot block it. */
   private static boolean checksTopic(ConnectorModel connector) {
     return connector.hasOutboxInterceptor() && !connector.isDebezium();
   }

@@ -14,8 +14,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
- * Corrects a registry that does not describe this database. This comes first, because every other
- * plan is derived from the registry.
+ * Corrects a registry that does not describe this database, for example after the database was copied or its tables were truncated. Commands make these corrections first, because every other plan is derived from the registry.
  */
 public final class Registration {
 

@@ -87,17 +87,14 @@ final class Removal {
       """;
 
   /**
-   * Lists the roles that meet a condition, but only if all of them can be dropped: none is used in
-   * any database or is an alias, and the current role may administer each.
+   * Lists the roles that meet a condition, but only if all of them can be dropped: none is used in any database or is an alias, and the current role may administer each. An alias is a shared role, such as {@code outbox_writer}, that is a member of an installation's own role, such as {@code outbox_writer_shop}.
    */
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
           .formatted(Roles.IS_USED, Roles.IS_ALIAS, Roles.MAY_GRANT);
 
   /**
-   * Adds the objects that the schema's inventory lists and that this release does not know. Only
-   * objects in the current schema count, because after the schema was renamed, its inventory
-   * describes whatever has the former name.
+   * Adds the objects that a later release has installed. The schema's inventory, which is a function such as {@code outbox_installed_objects()}, lists them, but this release does not know them. Only objects in the current schema count. If the schema was renamed, its inventory describes the objects of whichever schema has the former name.
    */
   private static final String OF_LATER_RELEASES =
       """
@@ -240,8 +237,7 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Drop only the roles that have a comment. Only the shared roles are also created without one,
-    // as aliases.
+    // Drop only the roles that have a COMMENT. The only roles that we create without a comment are shared roles that serve as aliases of an installation's own roles.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));

@@ -7,14 +7,13 @@ import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Refuses, before the first change, an administrator who cannot use an existing schema or pass it
- * on. Without the grant option, a GRANT only warns, and a later step fails.
+ * Checks that the administrator can use an existing schema and grant privileges on it to other roles. If not, the command is refused before its first change. The check is needed because a GRANT by a role without the grant option only warns, so the failure would appear only in a later step.
  *
  * @param schema the name of the schema, which need not exist
  */
 record SchemaPrivileges(PostgresDatabase database, String schema) {
 
-  /** A role that does not exist yet will have what PUBLIC has. */
+  /** Tells whether a role lacks a privilege on the schema that the current role cannot grant. If the role does not exist yet, the query checks PUBLIC instead, because a new role starts with the privileges of PUBLIC. */
   private static final String CANNOT_GRANT =
       """
       SELECT NOT has_schema_privilege(oid, privilege || ' WITH GRANT OPTION') AND NOT has_schema_privilege(
@@ -31,7 +30,7 @@ record SchemaPrivileges(PostgresDatabase database, String schema) {
     }
   }
 
-  /** Checks what admin/1_roles.sql grants. */
+  /** Checks that the administrator can grant the schema privileges that admin/1_roles.sql gives to these roles. */
   void requireFor(Roles roles) throws SQLException {
     requireGrant("CREATE", roles.name("owner"));
     for (String role : roles.names()) {

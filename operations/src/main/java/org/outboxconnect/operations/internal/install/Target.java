@@ -38,7 +38,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        requireSameNames(options, current); // otherwise install refers to recover
+        requireSameNames(options, current); // install leaves an unusable name to recover
       }
       return new Target(current, relay, current, true);
     } else if (adoption.hasSlot()) {

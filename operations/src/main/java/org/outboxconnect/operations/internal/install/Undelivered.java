@@ -67,7 +67,7 @@ final class Undelivered {
     return events + rows();
   }
 
-  /** Counts held events and rows, except those that the last {@link #count} left to the slots. */
+  /** Counts the held events and the unpublished rows. It leaves out the rows that the last {@link #count} found to have been seen by a slot, because those are counted by reading the slot. */
   long rows() throws SQLException {
     long rows =
         database.number( // heartbeats are spilled too

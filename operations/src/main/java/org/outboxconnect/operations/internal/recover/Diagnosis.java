@@ -118,8 +118,7 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. A repair can invalidate
-   * the marks, and then every unpublished row that is not held counts as missed.
+   * Counts the unpublished rows that may have to be resent after a repair. A repair can invalidate the state in {@code outbox_marks}, which records which rows the slot has seen. Every unpublished row that is not held then counts as missed.
    */
   long unpublishedRows() throws SQLException {
     return database.number(

@@ -16,8 +16,7 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Plans the recovery. Offsets are deleted before the slots change and connectors resume after that,
- * so an interrupted run leaves a stopped connector, which the next run recognises.
+ * Plans the recovery. The plan first stops the connectors and deletes their offsets, then repairs the slots, and only then resumes the connectors. An interrupted run therefore leaves a stopped connector, which the next run recognises.
  */
 final class Procedure {
 

@@ -19,8 +19,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
  * Replaces a publication whose name no connector can use. Renaming it would lose the events in the
- * slot, because each change is decoded with the names that applied when it was written. The slot is
- * therefore retired first.
+ * slot, because each change is decoded with the names that applied when it was written. The slot is therefore retired first: its undelivered events are copied into the outbox table, and the slot is dropped.
  */
 final class PublicationChange {
 
@@ -107,7 +106,7 @@ final class PublicationChange {
         : names.with(names.slot(), newName, names.shards());
   }
 
-  /** Whether a connector asks the server for a publication that it cannot name. */
+  /** Whether the connector is configured with a publication name that no connector can use, such as a name with capitals. */
   static boolean affects(Connector connector) {
     String name = connector.model().publication();
     return !name.contains("${") && !Outbox.isUsablePublication(name);

@@ -60,8 +60,7 @@ public final class RecoverCommand extends Subcommand {
       "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
 
   /**
-   * Makes the server check regularly that this client is still connected. Otherwise it would keep
-   * restoring after an interruption. A server on Windows cannot check, so its error is ignored.
+   * Makes the server check regularly that this client is still connected. Without that check, the server would keep restoring safety copies after this command was interrupted. A server on Windows cannot check, so its error is ignored.
    */
   private static final String END_WITH_CLIENT =
       "DO $$ BEGIN SET client_connection_check_interval = 200; EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$";

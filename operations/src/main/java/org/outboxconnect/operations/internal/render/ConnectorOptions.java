@@ -250,8 +250,7 @@ public final class ConnectorOptions {
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // An empty value removes its key, except for existing explicit topics. The connectors drop
-    // those only for an empty value, not for a missing key.
+    // An empty value removes its key. The exception is an existing explicit.topics key, which is set to the empty value instead. A connector clears its list of explicit topics only if the key is empty, and not if the key is missing.
     settings.forEach(
         (key, value) ->
             config.compute(

@@ -54,7 +54,7 @@ public final class Presets {
     apply(read("outbox-" + base + ".json").path("config"), config);
     JsonNode differences = read("variants.json");
     variants.forEach(name -> apply(differences.path("outbox-cdc-" + name + ".json"), config));
-    if (relay == Relay.POLLING) { // polling shares a variant with CDC, but has no guard SMT
+    if (relay == Relay.POLLING) { // polling shares a variant with CDC, but has no OutboxGuard SMT
       config.keySet().removeIf(key -> key.startsWith("transforms.guard."));
     }
     return config;

@@ -26,8 +26,7 @@ record Pace(int rate) {
         run = replays.advance(run, batch);
         progress.advance(run.sent() - before);
         if (rate > 0) {
-          // Count at most one batch, because the first step of a resumed replay also counts earlier
-          // events.
+          // Sleep to keep to the rate, but for at most one batch of events. In the first step of a resumed replay, the increase of the sent count also includes events that were sent earlier.
           TimeUnit.NANOSECONDS.sleep(
               TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
                   - (System.nanoTime() - start));

@@ -115,7 +115,7 @@ public final class ReplayCommand extends Subcommand {
     return replay(context, outbox, routing, events -> requireCarried(context, registered, events));
   }
 
-  /** Refuses events that the relay cannot send. Null stands for those of the unfinished replay. */
+  /** Refuses events that the relay cannot send. A null selection stands for the events of the unfinished replay. */
   private interface Precondition {
     void require(OutboxAdmin.@Nullable Selection events) throws SQLException;
   }

@@ -71,7 +71,7 @@ public final class Failing {
     return warning(backlog.consumer(), found, "They are not applied");
   }
 
-  /** Returns the finding for a publish error that holds up an event, which only status has. */
+  /** Returns the finding for a publish error that holds up an event. Only the command {@code status} reports this finding. */
   public static Optional<Finding> blockingError(String outbox, OutboxAdmin.Status status) {
     return new StatusRules(StoreStatus.of(outbox, status))
         .blockingError()
