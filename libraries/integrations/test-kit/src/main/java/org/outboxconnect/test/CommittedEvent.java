@@ -21,7 +21,7 @@ import org.outboxconnect.sql.internal.Sql;
 /**
  * An event whose transaction has committed.
  *
- * @param value the value of the Kafka record; null for a tombstone. JSON is jsonb text output
+ * @param value the value of the Kafka record; null for a tombstone. A JSON payload has the form in which PostgreSQL prints a jsonb value
  * @param headers the event's own headers, including its trace context. For a record of {@code
  *     OutboxProducer}, the last value of each name, as text
  * @param topic the explicit topic; null if the aggregate type determines it
@@ -158,7 +158,7 @@ public record CommittedEvent(
   public InboxMessage toMessage(String topic) {
     Map<String, String> all = new HashMap<>(headers);
     all.put("eventId", id.toString());
-    if (!aggregateType.startsWith(Envelope.TYPE_PREFIX)) { // OutboxProducer's records get no others
+    if (!aggregateType.startsWith(Envelope.TYPE_PREFIX)) { // OutboxProducer's records get only eventId added
       all.put("id", id.toString());
       all.put("eventType", eventType);
     }

@@ -23,7 +23,7 @@ import org.outboxconnect.sql.internal.Table;
  * <p>The first recorder adds the trigger {@code outbox_test_notify} to the outbox table, which
  * needs the privileges of its owner. If a relay has enabled logical decoding messages, the recorder
  * reads a temporary replication slot instead, which also needs {@code REPLICATION}, and {@code
- * CREATE} on the database for a publication. Both are dropped on close. It also makes the outbox
+ * CREATE} on the database for a publication. The slot and the publication are dropped on close. The recorder also makes the outbox
  * accept binary payloads and tombstones without a connector. Use it on test databases only.
  *
  * <p>On other databases than PostgreSQL it only reads the table, and concurrent transactions appear

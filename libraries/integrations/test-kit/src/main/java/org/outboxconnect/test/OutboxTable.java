@@ -52,8 +52,7 @@ record OutboxTable(
   private static final Pattern PART = Pattern.compile("\"((?:[^\"]|\"\")*)\"|([^\".]+)");
 
   /**
-   * Finds an outbox by name, or fails. The default name also finds the outbox in our own schema,
-   * unless the search path has one.
+   * Finds an outbox by name, or fails. The default name also finds the outbox in the schema {@code outbox_connect}, unless the search path has an outbox.
    */
   static OutboxTable find(Session session, String table) throws SQLException {
     List<OutboxTable> found = read(session, table);

@@ -22,8 +22,7 @@ final class SlotFeed implements EventFeed {
   private final String name = "outbox_test_" + UUID.randomUUID().toString().replace("-", "");
 
   /**
-   * The column names by table OID. The slot describes a partition too, but its rows use the
-   * parent's columns.
+   * The column names by table OID. For a partitioned outbox, the slot also sends the columns of each partition, but the inserted rows use the columns of the parent table.
    */
   private final Map<Integer, List<String>> columns = new HashMap<>();
 

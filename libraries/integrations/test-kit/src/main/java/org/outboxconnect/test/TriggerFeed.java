@@ -69,7 +69,7 @@ final class TriggerFeed implements EventFeed {
                   + " events may be missing. [Hint: start the recorder after the relay]")
               .formatted(table.name()));
     }
-    // Our own notification is queued behind those of all earlier commits, and arrives at once.
+    // Send an empty notification to make sure that those of all earlier commits have arrived. It is queued behind them, and this session receives it at once.
     session.execute("NOTIFY " + channel);
     List<CommittedEvent> events = new ArrayList<>();
     for (String notification : received()) {

@@ -76,7 +76,7 @@ public final class InMemoryOutbox implements Outbox {
   private CommittedEvent stored(OutboxEvent event) {
     if (event
         .aggregateType()
-        .startsWith(Envelope.TYPE_PREFIX)) { // only its stored form has the whole record
+        .startsWith(Envelope.TYPE_PREFIX)) { // an OutboxProducer's record, which is complete only in its stored form
       return StoredEvents.decode(
           converter.writer().rows(List.of(event), Integer.MAX_VALUE).get(0),
           Map.of(PayloadFormat.MARKER, PayloadFormat.BYTES.marker()));

@@ -10,7 +10,7 @@ import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.test.CommittedEvent;
 
-/** Fetches the payloads that were published by reference. */
+/** Fetches the payloads that the writer has put in a {@link PayloadStore}, leaving only a reference in the event. */
 final class References {
 
   private static final String CONTENT_TYPE = "content-type";

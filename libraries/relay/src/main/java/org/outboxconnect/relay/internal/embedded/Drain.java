@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks a closing relay while it publishes the events that were committed before the close, and
  * reports those that it leaves unpublished. Reading ends as soon as one read reaches the end of the
- * outbox, so other writers cannot prolong the drain.
+ * outbox, so other writers cannot prolong this phase, the <i>drain</i>. A <i>session</i> is the relay's access to the outbox ({@link StoreSession}), and a <i>peer</i> is another live relay of the same outbox.
  */
 final class Drain {
 
@@ -121,8 +121,7 @@ final class Drain {
   }
 
   /**
-   * Makes the next read query the database. An idle store may otherwise skip reads until its change
-   * feed reports the last commit.
+   * Makes the next read query the database. Without this call, a store that seems idle may skip reads until the database notifies it of the last commit.
    */
   void expectEvents() {
     hasReadAll = false;
@@ -136,9 +135,7 @@ final class Drain {
   }
 
   /**
-   * Whether another relay would publish the remaining events. A peer that has declared no Kafka
-   * cluster cannot reach Kafka, unless it is a Connect task. Such a task is recognized by the
-   * buckets that this relay does not get.
+   * Whether another relay would publish the remaining events. An embedded relay declares its Kafka cluster once it is connected, so a peer without a cluster normally cannot reach Kafka, and does not count. A Connect task, however, never declares a cluster. If no peer has declared one and this relay does not get all buckets, the peer is taken for such a task, and counts.
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();
@@ -170,7 +167,7 @@ final class Drain {
     }
   }
 
-  /** Counts the events that remain unpublished. Call it after the engine's last marks. */
+  /** Counts the events that remain unpublished. Call it after the relay has marked its last events as published. */
   void countRest() throws StoreException {
     if (session == null || buckets == null || !ownsAll()) {
       return;

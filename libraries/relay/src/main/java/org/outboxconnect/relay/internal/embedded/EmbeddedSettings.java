@@ -9,7 +9,7 @@ import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.relay.store.StoreSettings;
 
-/** The engine's settings, and those that Connect would apply for the connector. */
+/** The settings of the embedded relay. They are the {@link RelaySettings} that it shares with the polling connector, and settings such as topic creation, which Kafka Connect would apply for a connector. */
 public final class EmbeddedSettings extends RelaySettings {
 
   /**
@@ -20,7 +20,7 @@ public final class EmbeddedSettings extends RelaySettings {
 
   /**
    * The default of the maximum poll interval. It is shorter than the connector's, because a commit
-   * wakes only one of several instances.
+   * wakes only the relay of the application instance that committed, and another instance may own the event's bucket.
    */
   private static final String MAX_POLL_MILLIS = "200";
 

@@ -22,7 +22,7 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one engine after another on the relay's thread, until it is closed. */
+/** Runs the embedded relay on its own thread, until it is closed. An {@link Engine} does the polling for as long as one database session ({@link StoreSession}) lasts. When that session ends, for example after a failure, this loop opens a new session with a new engine. */
 public final class RelayLoop implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayLoop.class);
@@ -97,7 +97,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Declares this relay's destination, and fails if a live relay has another. Waits for Kafka only
+   * Declares the topics and the Kafka cluster to which this relay sends, and fails if another live relay sends the same outbox elsewhere. Waits for Kafka only
    * if there is another relay's cluster to compare.
    */
   private void requireAgreement(Destination destination) throws StoreException {
@@ -129,7 +129,7 @@ public final class RelayLoop implements AutoCloseable {
         try {
           pollOrWait();
         } catch (VirtualMachineError e) {
-          // Handling the error needs memory too, so the next round does it, and can retry.
+          // Only note the error here. Handling it needs memory too and can fail, so the next iteration handles it, where a failure leads to another attempt.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
@@ -149,7 +149,7 @@ public final class RelayLoop implements AutoCloseable {
       Thread.interrupted(); // clear the interrupt, or the producer would not close
       sender.close(); // before another instance gets the buckets
     } finally {
-      closeEngine(); // otherwise its lease would be renewed for as long as the JVM runs
+      closeEngine(); // an open session would keep its buckets for as long as the JVM runs
       reports.execute(store::writeErrors);
       reports.execute(store::close);
       reports.shutdown();
@@ -158,8 +158,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Publishes the waiting events before the relay stops. If a peer can take them over, it stops at
-   * once, so that a rolling restart does not wait.
+   * Publishes the waiting events before the relay stops. If another live relay can take them over, this relay stops at once, so that a rolling restart does not wait.
    */
   private void drain() throws StoreException, InterruptedException {
     followSettings();
@@ -168,7 +167,7 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        sender.closeProducer(); // otherwise its late records could follow the next owner's
+        sender.closeProducer(); // an open producer could deliver records after those of the buckets' next owner
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
           return;
@@ -220,7 +219,7 @@ public final class RelayLoop implements AutoCloseable {
     if (error != null) {
       sender.disconnect();
       closeEngine();
-      // also replaces the executor's thread, if the error has ended it
+      // Submitting a task also replaces the executor's thread, if the error has ended that thread.
       reports.execute(store::writeErrors);
       LOG.warn("Restarting the relay of {} after {}", store, error.toString());
       fatal = null;

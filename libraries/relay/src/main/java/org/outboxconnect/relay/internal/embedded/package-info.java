@@ -1,4 +1,4 @@
-/** The host of the engine inside an application. */
+/** Runs the polling relay inside an application, instead of in Kafka Connect. */
 @NullMarked
 package org.outboxconnect.relay.internal.embedded;
 

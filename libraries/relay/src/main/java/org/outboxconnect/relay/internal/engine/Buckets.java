@@ -14,21 +14,20 @@ import org.outboxconnect.relay.store.StoreSession.Share;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The buckets that one session owns, and those that it should own. */
+/** Tracks the buckets that a relay owns through its {@link StoreSession}, and acquires or releases buckets until it has its share. */
 public final class Buckets {
 
   private static final Logger LOG = LoggerFactory.getLogger(Buckets.class);
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How long a bucket is held for its events in flight before it is handed over. Events that are
+   * How long a relay keeps a bucket that it is handing over, while it waits for Kafka to answer for the events that it has already sent. Events that are
    * still in flight after this may be sent twice.
    */
   private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * The number of failed attempts to acquire buckets after which a warning is logged. By then, the
-   * store has ended the session of a host that vanished.
+   * The number of failed attempts to acquire buckets after which a warning is logged. By then, the database has ended the session of any relay whose machine has vanished, so a live relay must be holding the buckets.
    */
   private static final int USUAL_ATTEMPTS = 30;
 
@@ -145,9 +144,7 @@ public final class Buckets {
 
   /**
    * Acquires all buckets or none, because reading only some would send their events ahead of the
-   * others. This relay does not join the relays that share the buckets, such as earlier releases,
-   * because they would leave it a share that nobody reads. Bucket 0 decides between two relays that
-   * try at once.
+   * others. This relay does not register with the relays that divide the buckets, such as those of earlier releases. They would leave a share free for it, and nobody would read that share. If two relays try at once, the relay that gets bucket 0 goes on to acquire the rest.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

@@ -8,11 +8,9 @@ import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * Keeps the live relays of an outbox in agreement about its topics and Kafka cluster. They divide
- * the events by aggregate, so otherwise each would send its share to a different place.
+ * Keeps the live relays of an outbox in agreement about its topics and Kafka cluster. The relays divide the events by aggregate, so if they disagreed, each would send its share to a different place.
  *
- * <p>The digest has 16 bits for the pattern and 16 for the cluster, which are 0 while it is
- * unknown. That fits the key of an advisory lock.
+ * <p>Each relay declares its destination to the others as a 32-bit digest, which fits the key of an advisory lock. The digest has 16 bits for the topic pattern and 16 bits for the cluster. The cluster's bits are 0 while the cluster is unknown.
  */
 public final class Destination {
 
@@ -44,7 +42,7 @@ public final class Destination {
    * Declares the destination if it is new. A refused relay declares nothing, so that its retries
    * cannot get another one refused.
    *
-   * @param cluster the cluster's ID; null if the host does not know it
+   * @param cluster the cluster's ID; null if this relay does not know it
    * @throws StoreException of this kind if a live relay has another destination
    */
   public void declare(@Nullable String cluster, StoreException.Kind kind) throws StoreException {

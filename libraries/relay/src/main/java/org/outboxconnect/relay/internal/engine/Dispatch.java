@@ -13,7 +13,7 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
 
-/** Decides which of the rows that were read are sent, and acts on their outcomes. */
+/** Decides which of the outbox rows that the {@link Engine} has read are sent, and acts on their outcomes. An outcome is either Kafka's acknowledgement or a {@link Refusal}. */
 final class Dispatch {
 
   private final Outcomes outcomes = new Outcomes();
@@ -45,7 +45,7 @@ final class Dispatch {
   /**
    * Sends the rows of one batch.
    *
-   * @param probes events that are sent although their topics or partitions are suspended
+   * @param probes events that are sent although their topics or partitions are unavailable, to test whether the outage has ended (see {@link Outages})
    */
   void send(List<EventRow> rows, List<Event> probes) throws StoreException, InterruptedException {
     List<Message> sendable = new ArrayList<>(rows.size());
@@ -71,7 +71,7 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether a parked row passes the host's SMTs and converters. A row that has become invalid
+   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. A row that has become invalid
    * counts as passing, so that {@link #send} parks it for its violation.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
@@ -109,7 +109,7 @@ final class Dispatch {
     return violation != null;
   }
 
-  /** Acts on the outcomes that have arrived, and returns whether cancelled events need a rescan. */
+  /** Acts on the outcomes that have arrived, and returns whether any send was cancelled. The caller then has to request a rescan, which makes the next reads consider all unpublished events again. */
   boolean settle(long maxMillis) throws StoreException, InterruptedException {
     boolean anyRefused = false;
     boolean anyCancelled = false;

@@ -16,8 +16,7 @@ import org.outboxconnect.relay.store.StoreSession.Batch;
 import org.outboxconnect.relay.store.StoreSession.Query;
 
 /**
- * Relays the events of some buckets for the life of one session. Its state ends with that session,
- * and the next engine starts from what the store says. One thread at a time uses it, except for
+ * Polls the outbox and relays the events of some buckets, for the life of one database session ({@link StoreSession}). The engine's <i>host</i>, which is a Connect task or the embedded relay, supplies the thread and the {@link Sender}. The engine reads events, sends them, and <i>marks</i> them as published once Kafka has acknowledged them. Its state ends with the session, and the next engine starts from what is stored in the database. One thread at a time uses it, except for
  * {@link #wakeUp}.
  */
 public final class Engine implements AutoCloseable {
@@ -32,8 +31,7 @@ public final class Engine implements AutoCloseable {
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
-   * The interval of the periodic rescan, which finds an event that was held while it was being
-   * replayed, or was held by hand.
+   * The interval of the periodic rescan, which makes the reads consider all unpublished events again. Normal reads skip held events (see {@link StoreSession#hold}). The rescan finds an event that became held while it was being replayed, or that someone has held by hand.
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -90,14 +88,13 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Settles outcomes, and adds the next messages to the sender. Returns soon if there are none.
+   * Acts on the acknowledgements and refusals that have arrived, and adds the next messages to the sender. Returns soon if there are no messages.
    *
    * @return whether the sender was ready
    */
   public boolean poll() throws StoreException, InterruptedException {
     destination.declare(sender.cluster(), StoreException.Kind.TRANSIENT);
-    // Wait first, then settle: a refusal can make the sender ready, and the events behind it must
-    // be withdrawn before anything is sent.
+    // Wait for the sender first, and only then act on the outcomes. A refusal can make the sender ready, and the events that are queued behind the refused event must be withdrawn before anything is sent.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
     if (buckets.refresh(session, destination, inFlight, time.nanos())) {
@@ -128,7 +125,7 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  /** Waits briefly for room or for the next poll, and returns whether to read now. */
+  /** Waits briefly until another batch fits the limit of events in flight, or until the next poll is due, and returns whether to read now. */
   private boolean awaitTurn() throws StoreException, InterruptedException {
     if (!hasRoom()) {
       marker.await();

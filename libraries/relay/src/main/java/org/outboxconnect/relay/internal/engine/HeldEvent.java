@@ -69,8 +69,7 @@ final class HeldEvent {
 
   /**
    * The number of attempts that is stored when the event is parked for a failure in an SMT or a
-   * converter. A failure that the host could reproduce parks an event at once, and any other after
-   * all attempts. A later session subtracts this number to count the automatic retries.
+   * converter. A failure that the connector could reproduce parks the event after one attempt. Any other failure parks it after all attempts. When a relay later loads the parked event, it subtracts this number from the stored attempts to count the automatic retries.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

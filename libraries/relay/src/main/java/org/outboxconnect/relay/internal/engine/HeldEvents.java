@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Events that can't be published, and the aggregates whose later events wait for them. The store
+ * Tracks the events that cannot be published, and the aggregates whose later events wait for them. In this class, a <i>held</i> event is an event that has failed, and is either being retried or parked. To <i>probe</i> a parked event is to run it through the SMTs and converters without sending it (see {@link ParkedRetries}). The store
  * records each attempt before it is made, so that a crash does not reset the count.
  */
 public final class HeldEvents {
@@ -99,7 +99,7 @@ public final class HeldEvents {
 
   /**
    * Whether so many events are held that nothing new may be read. Reading continues up to the last
-   * held event, because an earlier session has read the events before it, and they come first.
+   * held event, because an earlier {@link StoreSession} has already read that far, and the events before a held event have to be sent first.
    */
   boolean isFull() {
     return held.size() >= MAX_EVENTS && session.hasReached(held.lastKey());
@@ -107,7 +107,7 @@ public final class HeldEvents {
 
   /**
    * Reads what operators have released or discarded, once a second while events are held, and less
-   * often beyond 100 of them. If one is gone, a rescan finds the events that have waited for it.
+   * often beyond 100 of them. If a held event is gone, this method requests a rescan, which makes the next reads consider all unpublished events again, and so finds the events that have waited for it.
    *
    * @param now whether to read in any case
    */
@@ -135,8 +135,7 @@ public final class HeldEvents {
 
   /**
    * Converts a stored entry into a held event. An event that was parked for its explicit topic or
-   * its payload may be checked again: during a rolling deployment, the previous owner may have had
-   * a shorter allow-list, or a version without one.
+   * its payload may be checked again: during a rolling deployment, the relay that parked it may have had a shorter list of allowed topics, or may have run a version that has no such list.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =

@@ -19,8 +19,7 @@ import org.slf4j.LoggerFactory;
  * Marks acknowledged events as published, which ends their time in flight.
  *
  * <p>The update takes longer than reading and sending the events, so during a backlog most of it
- * runs on a second connection. That connection needs no buckets, because an acknowledged event is
- * published whoever owns its bucket. Whatever it fails to mark is marked by the session itself.
+ * runs on a second connection, beside the relay's main connection, the {@link StoreSession}. The second connection does not have to own any buckets, because an acknowledged event counts as published whoever owns its bucket. The session marks any events that the second connection fails to mark.
  */
 public final class Marker implements AutoCloseable {
 
@@ -120,8 +119,7 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Whether marking can follow the send. It can if few events wait to be marked, and the next ones
-   * stay within the in-flight limit.
+   * Whether the acknowledged events can be marked after the next batch is sent, instead of before. They can if few events wait to be marked, and the next batch stays within the in-flight limit.
    */
   boolean canFollow(int nextEvents) {
     return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
@@ -130,8 +128,7 @@ public final class Marker implements AutoCloseable {
   /**
    * Marks the acknowledged events, unless it has just done so. Events that follow each other
    * closely thus share a commit, because each commit delays the next event. The rest is marked
-   * after a later read. While an event is held, marking is never deferred, because its mark would
-   * release other events.
+   * after a later read. Marking is never deferred while there are {@link HeldEvents}, because marking such an event releases the events that wait behind it.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {

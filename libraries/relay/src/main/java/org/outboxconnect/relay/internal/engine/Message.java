@@ -14,7 +14,7 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored, which the format decodes
- * @param original the key and the first headers, if a Kafka producer has written the event
+ * @param original the parts of the original Kafka record, such as its key and its own headers, which precede the relay's; null unless a Kafka producer has written the event
  * @param timestampExpiry see {@link SendTimes#expiry}
  */
 public record Message(
@@ -47,7 +47,7 @@ public record Message(
 
   /**
    * Passes the relay's headers to the action, in order. The last header of an event is {@code id},
-   * as with EventRouter.
+   * as with Debezium's outbox transform, EventRouter.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {

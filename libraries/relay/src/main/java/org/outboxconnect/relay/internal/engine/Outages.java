@@ -16,11 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The topics and partitions that refuse all events. Their events wait in the outbox. After each
- * backoff, one is sent as a probe, and the others follow only when Kafka has acknowledged it, so
+ * The topics and partitions that refuse all events. Their events wait in the outbox. After each backoff, one of these events is sent to test whether the outage has ended. This class calls that event the <i>probe</i>. The other events follow only when Kafka has acknowledged the probe, so
  * none can arrive out of order when the outage ends.
  *
- * <p>A scan finds the first probe, which is therefore the oldest event of its aggregate. Later
+ * <p>The first probe is found by a rescan, which reads the unpublished events again from the start, so it is the oldest event of its aggregate. Later
  * probes repeat that event, so their cost does not depend on how many wait.
  */
 final class Outages {
@@ -117,7 +116,7 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        // Sending it sets this again. If it is not sent, another relay may have published it.
+        // Clear the flag, which sent() sets again. If the probe is not sent, another relay may have published it, and the cleared flag makes the next attempt look for a new probe.
         outage.repeatsProbe = false;
         due.add(probe);
       } else {
@@ -130,14 +129,14 @@ final class Outages {
     return due;
   }
 
-  /** Keeps the probes due that a query did not read, because replacing them takes a rescan. */
+  /** Keeps the given probes for the next attempt, after a query did not read them. Finding new probes instead would take a rescan. */
   void keepProbes(List<Event> unread) {
     all()
         .filter(outage -> outage.probe != null && unread.contains(outage.probe))
         .forEach(outage -> outage.repeatsProbe = true);
   }
 
-  /** The current probes, which a query has to treat as known events. */
+  /** The current probes, which a query must not return as new events. */
   List<Event> probes() {
     return all().flatMap(outage -> Stream.ofNullable(outage.probe)).toList();
   }

@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
 /**
- * Passes the outcomes of one session's messages from the producer's thread to the engine's. The
- * queue ends with its session, so a late outcome marks nothing.
+ * Passes the outcome of each message, an acknowledgement or a refusal, from the producer's thread to the thread of the {@link Engine}. Each engine has its own queue, so an outcome that arrives after its engine was closed does not mark any event as published.
  */
 public final class Outcomes {
 

@@ -10,9 +10,7 @@ import java.util.function.Predicate;
 /**
  * Decides when a relay retries an event that is parked for a failure in an SMT or a converter.
  *
- * <p>A real retry that fails can stop or block the task. So the event is first <i>probed</i>, on
- * another thread and as often as necessary, and is sent only when it has passed. A probe can be
- * wrong, and one that is impossible counts as passed, so the real retries are limited. Not
+ * <p>A real retry that fails can stop or block the task. So the event is first <i>probed</i>: another thread runs it through the SMTs and converters without sending it. Probes are repeated as often as necessary, and the event is sent only when it has passed one. A probe can give a wrong result, and a probe that cannot be run counts as passed, so the number of real retries is limited. Not
  * thread-safe.
  *
  * @param <K> identifies an event

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 
 /**
- * Why a record was not published. Under Connect, it is complete only once the worker has moved on
- * to the next record.
+ * Why a record was not published. Under Kafka Connect, the producer's error can be added after the refusal was created (see {@link #explain}), so a refusal is complete only once the worker has moved on to the next record.
  */
 public final class Refusal {
 
@@ -35,7 +34,7 @@ public final class Refusal {
           InvalidTimestampException.class,
           InvalidTopicException.class);
 
-  /** What the engine does with the event. */
+  /** What the relay does with the refused event. */
   public enum Consequence {
     /** The event waits with all others of its topic or partition. */
     SUSPEND_TOPIC,
@@ -91,7 +90,7 @@ public final class Refusal {
 
   /**
    * Whether the stored reason of a parked event stands for a failure in an SMT or a converter.
-   * Rules have names in lower case, and Kafka refuses a record with one of a few exceptions.
+   * Such a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons can be told apart: validation rules have names in lower case, and Kafka refuses a record only with one of a few known exceptions.
    */
   static boolean isReasonInChain(String reason) {
     boolean isException = !reason.isEmpty() && Character.isUpperCase(reason.charAt(0));

@@ -16,7 +16,7 @@ import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.SendTimes;
 import org.outboxconnect.relay.store.StoreSettings;
 
-/** The settings of the engine, which both hosts accept under the same keys. */
+/** The settings of the polling {@link Engine}. Its two <i>hosts</i>, the polling connector and the embedded relay, accept them under the same keys. */
 public class RelaySettings extends AbstractConfig {
 
   public static final String TABLE_CONFIG = "table";
@@ -74,7 +74,7 @@ public class RelaySettings extends AbstractConfig {
    */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
 
-  /** A topic name that no event may have, because the guard of the CDC relay may use it. */
+  /** A topic name that no event may have, because the CDC relay may send invalid events to this topic. */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
   /** Adds the engine's keys to a host's definition. */
@@ -218,7 +218,7 @@ public class RelaySettings extends AbstractConfig {
   /**
    * Whether one relay owns all buckets, in a host that would otherwise balance them.
    *
-   * @param keepsOrder whether that gives the store's events an order across aggregates
+   * @param keepsOrder whether this store returns the events of different aggregates in order if one relay owns all buckets
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;

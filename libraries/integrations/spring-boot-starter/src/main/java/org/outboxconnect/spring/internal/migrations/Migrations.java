@@ -27,7 +27,7 @@ import org.springframework.beans.factory.InitializingBean;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Finds the installation and applies its missing migrations when the bean is created. */
+/** Finds the outbox and the inbox in the database, and applies their missing migrations, when the bean is created. */
 public final class Migrations implements InitializingBean {
 
   private static final Log LOG = LogFactory.getLog(Migrations.class);
@@ -60,7 +60,7 @@ public final class Migrations implements InitializingBean {
   private volatile boolean hasChangedOutbox;
 
   /**
-   * Whether outbox.migrations.schema may have chosen the inbox's schema, for the primary database.
+   * Whether the inbox's schema may have been derived from outbox.migrations.schema, because outbox.inbox.schema was not set. That choice considers only the primary database.
    */
   private volatile boolean isInboxPlaced;
 
@@ -75,7 +75,7 @@ public final class Migrations implements InitializingBean {
     this.properties = properties;
   }
 
-  /** Sets the topics that a connector has to accept, for the command that installs one. */
+  /** Sets the topics that a connector has to accept. They appear in the {@code outboxctl install} command that error messages suggest. */
   public Migrations withTopics(List<String> explicitTopics) {
     topics = List.copyOf(explicitTopics);
     return this;
@@ -129,9 +129,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Runs the migrations only for a first installation. An existing installation may be in the
-   * history of the application's own migration tool, or on a search path that only the
-   * application's own connections have.
+   * Runs the migrations only for a first installation. An existing installation is left alone, because the application's own migration tool may manage it, or it may be on a search path that only the application's own connections have.
    */
   private void installIfFirst(Installation installation) {
     if (installation.isFirstUnfinished()) {
@@ -180,8 +178,7 @@ public final class Migrations implements InitializingBean {
   }
 
   private void migrateOutbox(IntFunction<String> followUp) {
-    // Migrate only a table named outbox. One with another name was created by hand, with
-    // outbox_create.
+    // Migrate only a table named outbox. A table with another name was created by hand, with the SQL function outbox_create.
     Matcher table = DEFAULT_TABLE.matcher(properties.getTable());
     hasChangedOutbox =
         properties.getMigrations().isOutbox()
@@ -212,9 +209,9 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Refuses a further database whose inbox is in another schema than the one chosen for the primary
-   * database. All databases of an application use one schema, so that inbox would be abandoned.
+   * database. An application uses the same inbox schema in all its databases, so the further database's existing inbox would be abandoned.
    */
-  @SuppressWarnings("ReferenceEquality") // the primary one has decided the schema
+  @SuppressWarnings("ReferenceEquality") // skips the primary data source, which has decided the schema
   private void requireSamePlace(DataSource database) {
     String schema = properties.getInbox().getSchema();
     if (!isInboxPlaced || schema == null || database == dataSource || !isPostgres(database)) {
@@ -235,8 +232,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Warns of publications that would send the installed tables to their subscribers. A failure to
-   * check is left to the migration, which explains it.
+   * Warns of publications that would send the installed tables to their subscribers. If this check fails, it gives no warning, because the migration that follows explains such a failure.
    */
   private static void warnOfSubscribers(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -285,8 +281,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Returns the {@code outboxctl} command that installs what the application's role may not, and
-   * grants that role all privileges that the starter uses.
+   * Returns the {@code outboxctl} command for an administrator to run. The command installs the objects that the application's role may not create, and grants that role all privileges that the starter uses.
    */
   private String installCommand(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -332,7 +327,7 @@ public final class Migrations implements InitializingBean {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);
     try {
-      // Only the form without a follow-up also serves the other SQL databases.
+      // A follow-up is further SQL to run with the migration. Without one, call the overload that takes none, because only that overload also supports databases other than PostgreSQL.
       SchemaMigrator.Result result =
           NO_FOLLOW_UP.equals(followUp)
               ? SchemaMigrator.migrate(database, scripts, schema)

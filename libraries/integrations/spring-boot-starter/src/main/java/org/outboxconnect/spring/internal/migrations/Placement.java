@@ -17,10 +17,9 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Decides which schema has the outbox or the inbox, if no property names it exactly. One that is in
- * use must stay: a second outbox has no relay, and in a second inbox every event looks new.
+ * Decides which schema has the outbox or the inbox, if no property names it exactly. An outbox or inbox that is in use must stay in use: a second outbox would have no relay, and in a second inbox every event would look new.
  *
- * @param versions the version of that part in each schema that has it
+ * @param versions the installed version of the outbox or the inbox, for each schema that has it
  * @param path the connection's search path
  */
 record Placement(SchemaPart part, Map<String, Integer> versions, List<String> path) {
@@ -65,8 +64,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Refuses to install in the preferred schema while another schema has an installation. That one
-   * may be this application's, from an earlier setting.
+   * Refuses to install in the preferred schema while another schema has an installation. This application may have used that installation under an earlier setting.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
@@ -103,8 +101,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema of the installation that is used without any property. Any other may be
-   * another service's.
+   * Returns the schema of the installation that is used without any property. An installation in any other schema may belong to another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

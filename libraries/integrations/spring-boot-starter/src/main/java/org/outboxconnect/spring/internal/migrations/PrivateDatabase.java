@@ -41,13 +41,11 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
           List.of(
               "spring.datasource.url", "spring.datasource.username", "spring.datasource.password"));
 
-  /** One host name or IP address, unlike a list or the name of a Cloud SQL instance. */
+  /** Matches a single host name or IP address, but not a list of hosts or the name of a Cloud SQL instance. */
   private static final Pattern ADDRESS = Pattern.compile("[^,:/\\s]+|\\[[^,]+]");
 
   /**
-   * Derives the address from the application's settings, if possible. It prefers those of R2DBC,
-   * because they are certain to have the application's search path. It also prefers their login
-   * role, which then owns what the migrations create.
+   * Derives the address from the application's settings, if possible. It prefers the R2DBC settings to any JDBC settings, because the R2DBC settings are certain to have the application's search path. It also prefers the R2DBC login role, which then owns what the migrations create.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
     // Check for both classes, because Boot 4 has the second one only in its R2DBC module.
@@ -67,7 +65,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     Properties driver = new Properties();
     driver.setProperty("ApplicationName", "outbox-housekeeping");
     driver.setProperty("loginTimeout", "10");
-    // Behind a transaction pooler, the names of prepared statements collide between clients.
+    // Disable named prepared statements. Behind a transaction pooler, the names of prepared statements collide between clients.
     driver.setProperty("prepareThreshold", "0");
     source.setConnectionProperties(driver);
     return source;
@@ -102,8 +100,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   }
 
   /**
-   * Reads a property; empty if it is not set or has an unresolved placeholder. The value can refer
-   * to a variable that only the application's migration job has.
+   * Reads a property; empty if it is not set or has an unresolved placeholder. A placeholder can be unresolved because it refers to a variable that only the application's migration job has.
    */
   private static Optional<String> resolve(Environment environment, String property) {
     try {

@@ -21,8 +21,7 @@ import org.springframework.beans.factory.BeanFactory;
 
 /**
  * Computes the health, which is down if a listener or the embedded relay has died, or the outbox is
- * missing. A late relay is only a detail: the application can still take writes, and restarting it
- * would not help.
+ * missing. A relay that is behind appears only in the health details, because the application can still take writes, and restarting the application would not help.
  */
 final class HealthCheck {
 
@@ -81,8 +80,7 @@ final class HealthCheck {
       return PostgresAdmin.withOutbox(
           dataSource, properties.quotedTable(), TIMEOUT, outbox -> describe(outbox, details));
     } catch (SQLException | StoreAdminException e) {
-      // Stay up if the status is unreadable. A role that only writes may not read it, and Boot's db
-      // indicator covers an outage.
+      // Stay up if the status is unreadable. A role that only writes events is not allowed to read the status, and Boot's own db health indicator reports a database outage.
       if (!(e instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.INPUT)) {
         details.put("problem", "outbox_status is unreadable");
@@ -118,8 +116,7 @@ final class HealthCheck {
   }
 
   /**
-   * Returns what is wrong with the outbox, by the rule names of {@code outboxctl doctor}. It omits
-   * the problem, which has a detail of its own.
+   * Returns what is wrong with the outbox, by the rule names of {@code outboxctl doctor}. It omits the finding that the outbox needs a repair, because the health detail {@code problem} already reports that.
    */
   private static Map<String, String> findings(String table, OutboxAdmin.Status status) {
     Map<String, String> findings = new LinkedHashMap<>();

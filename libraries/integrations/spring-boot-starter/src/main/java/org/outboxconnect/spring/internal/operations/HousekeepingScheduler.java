@@ -22,8 +22,7 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Runs each job once per interval across all instances, one job at a time and on one connection.
- * The instances wake at the same multiples of the interval since the epoch. The one that gets a
- * job's advisory lock keeps it for two seconds, and then runs the job. With more clock skew than
+ * The instances wake at the same multiples of the interval since the epoch. The instance that gets a job's advisory lock keeps the lock for two seconds, so that the other instances fail to get it, and then runs the job. With more clock skew than
  * that, or after a long job, a job can run twice, which is harmless.
  */
 final class HousekeepingScheduler implements SmartLifecycle {
@@ -107,7 +106,7 @@ final class HousekeepingScheduler implements SmartLifecycle {
       LOG.warn(
           "Skipped housekeeping, because the database is unavailable (SQLSTATE %s)"
               .formatted(e.getSQLState()));
-    } catch (RuntimeException e) { // its message may contain the URL
+    } catch (RuntimeException e) { // log only the class, as the message may contain the URL
       LOG.warn("Skipped housekeeping, because the data source threw " + e.getClass().getName());
     }
     return List.of();

@@ -63,8 +63,7 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Creates the reminder that a migrated outbox needs a DBA. It is never due with the embedded
-   * relay, which needs no DBA and checks its own privileges.
+   * Creates the reminder that a DBA has to run the admin scripts after the outbox was migrated. The reminder is never logged with the embedded relay, which needs no DBA and checks its own privileges.
    */
   @Bean
   @Lazy(false)
@@ -77,8 +76,7 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Verifies the statement hook at start if it is needed. Statements are observed only outside
-   * PostgreSQL or behind a router.
+   * Verifies at start that {@link StatementHook}, which runs an action before each SQL statement, works. The starter needs the hook, and so verifies it, only on a database other than PostgreSQL or with a routing data source.
    */
   @Bean
   @Lazy(false)

@@ -54,8 +54,7 @@ public final class ReactiveOperationsAutoConfiguration {
             properties,
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
-    // Treat the migrations as requested only if their schema is set, because earlier releases
-    // started such an application without accessing its database.
+    // Unless outbox.migrations.schema is set, the migrations perform only a first installation, and their failure does not prevent the start. This keeps compatibility with earlier releases, which started an R2DBC application without accessing its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
 
@@ -78,7 +77,7 @@ public final class ReactiveOperationsAutoConfiguration {
       ObjectProvider<HousekeepingTask> others,
       ObjectProvider<Migrations> migrations,
       ApplicationContext context) {
-    migrations.ifAvailable(applied -> {}); // the migrations also find the table
+    migrations.ifAvailable(applied -> {}); // creating that bean also locates the outbox table
     PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
     if (database == null) {
       return null;
@@ -90,8 +89,7 @@ public final class ReactiveOperationsAutoConfiguration {
 
   /**
    * Whether housekeeping cleans up the outbox, which the application has to ask for by setting a
-   * retention. Up to 0.6.0, the starter deleted no event of such an application, which may keep
-   * them for a replay.
+   * retention. Starters up to 0.6.0 delete no events of an R2DBC application, so the application may rely on keeping its events for a replay.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {

@@ -13,8 +13,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Warns once that a migrated outbox needs a DBA, as soon as something shows that the outbox is
- * used. A service that only listens gets no warning.
+ * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was migrated. The warning is logged as soon as something shows that the outbox is used. A service that only listens gets no warning.
  */
 public final class RelayReminder implements SmartInitializingSingleton {
 
@@ -39,7 +38,7 @@ public final class RelayReminder implements SmartInitializingSingleton {
 
   /**
    * Notes that the outbox is used, and logs the warning if it is due. Call it for each committed
-   * event, because lazy beans and application events show no use at start.
+   * event, because the check at start cannot detect an application that publishes only from lazy beans or through application events.
    */
   public void noteUse() {
     if (isDue.get() && isDue.getAndSet(false)) {

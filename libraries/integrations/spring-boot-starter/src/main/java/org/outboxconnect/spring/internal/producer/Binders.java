@@ -16,8 +16,7 @@ import org.springframework.util.MethodInvoker;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Reads the settings of Spring Cloud Stream's Kafka binders. They create a producer factory only
- * with the first send, but the relay may already have records from the previous run.
+ * Reads the settings of Spring Cloud Stream's Kafka binders. A binder creates its producer factory only with its first send. The relay needs the settings earlier, because the outbox may still have records from the application's previous run.
  */
 final class Binders {
 
@@ -67,8 +66,7 @@ final class Binders {
   }
 
   /**
-   * Raises {@code max.request.size} to the largest value that any binding configures. Unlike its
-   * login, the relay's size limit cannot change at a binding's first send.
+   * Raises {@code max.request.size} to the largest value that any binding configures. This has to happen in advance: at a binding's first send, the relay can still change its login, but not its size limit.
    */
   private static void addSizesOfBindings(ApplicationContext context, Map<String, Object> settings) {
     Binder.get(context.getEnvironment())

@@ -38,8 +38,7 @@ record Connection(String name, Map<String, Object> settings) {
   }
 
   /**
-   * Returns the TLS and SASL settings. Of two such maps for the same brokers, the larger is more
-   * likely to be complete.
+   * Returns the TLS and SASL settings. If two producers use the same brokers, the producer with more of these settings is more likely to have a complete set.
    */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();

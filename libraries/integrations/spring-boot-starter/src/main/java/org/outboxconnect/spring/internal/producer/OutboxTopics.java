@@ -15,8 +15,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 
 /**
- * The topics of {@code outbox.kafka.topics}. It asks for beans only on use, because a
- * post-processor creates it. Thread-safe.
+ * The topics of {@code outbox.kafka.topics}. This class looks up beans only when it needs them, because a bean post-processor creates it before the ordinary beans exist. Thread-safe.
  */
 final class OutboxTopics {
   private final ApplicationContext context;

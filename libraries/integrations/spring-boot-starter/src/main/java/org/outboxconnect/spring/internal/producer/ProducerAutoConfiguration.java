@@ -30,7 +30,7 @@ public final class ProducerAutoConfiguration {
   }
 
   /**
-   * Hooks the producer factories of Spring Cloud Stream's bindings. A binder with its own
+   * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so that they send the listed topics through the outbox. A binder with its own
    * environment gets the customizer bean through {@code META-INF/shared.beans}.
    */
   @Configuration(proxyBeanMethods = false)

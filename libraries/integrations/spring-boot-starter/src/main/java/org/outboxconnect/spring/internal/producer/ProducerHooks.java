@@ -27,7 +27,7 @@ import org.springframework.kafka.core.ProducerPostProcessor;
 import org.springframework.kafka.core.RoutingKafkaTemplate;
 import org.springframework.util.ReflectionUtils;
 
-/** Finds the application's producer factories, and adds a {@link Routing} to each. */
+/** Finds the application's producer factories, and <i>hooks</i> each of them: it adds a {@link Routing}, which sends the topics that {@code outbox.kafka.topics} lists through the outbox. */
 public final class ProducerHooks implements BeanPostProcessor {
   private final ConfigurableApplicationContext context;
   private final OutboxTopics topics;
@@ -119,8 +119,7 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   /**
    * Adds a {@link Routing} to a factory as its first post-processor, so that the application's
-   * post-processors see every send. A scoped proxy is skipped, because its scope creates each
-   * target as a bean.
+   * post-processors see every send. A scoped proxy is skipped, because its scope creates each target factory as a bean, which is then hooked itself.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject
@@ -187,8 +186,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Whether a factory appears unused: it has no brokers, or has only Boot's default and no bean of
-   * the application holds it. Boot creates a factory even if the application configures its brokers
+   * Whether a factory appears unused: it has no brokers, or has only Boot's default broker address and no bean of the application holds it. Boot creates a factory even if the application configures its brokers
    * elsewhere.
    */
   synchronized boolean isIdle(Connection producer) {
@@ -206,7 +204,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Lets the relay follow a producer that is about to send a listed topic. Throws {@link
+   * Updates the relay's Kafka settings from a producer that is about to send a listed topic. Throws {@link
    * InvalidInputException} unless the relay sends as this producer would.
    */
   void admit(ProducerFactory<?, ?> factory, Map<String, Object> settings) {

@@ -18,8 +18,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Decides which producer's connection the relay takes. If the producers use several clusters,
- * {@code spring.kafka.bootstrap-servers} names the outbox's. Thread-safe.
+ * Decides which of the application's Kafka producers supplies the relay's brokers and security settings (its <i>login</i>). The relay sends in place of these producers for the topics that {@code outbox.kafka.topics} lists. If the producers use several clusters, {@code spring.kafka.bootstrap-servers} names the cluster that the outbox's events go to. Thread-safe.
  */
 final class ReplacedProducer implements RelayConnection {
   private static final Log LOG = LogFactory.getLog(ReplacedProducer.class);
@@ -76,7 +75,7 @@ final class ReplacedProducer implements RelayConnection {
     }
     candidates.sort(Comparator.comparing(other -> !other.security().equals(configured.security())));
     synchronized (this) {
-      candidates.removeIf(other -> !isOnCluster(other)); // an early send has decided
+      candidates.removeIf(other -> !isOnCluster(other)); // a send during startup may have fixed the cluster
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
       // Use the login of spring.kafka if the chosen producer has none. A factory that sends only
@@ -91,7 +90,7 @@ final class ReplacedProducer implements RelayConnection {
 
   /**
    * Reports a producer whose brokers differ from those of {@code spring.kafka}. It throws unless
-   * the relay is embedded, because only the embedded relay can follow the producer.
+   * the relay is embedded, because only the embedded relay can switch to the producer's brokers.
    */
   private void reportOtherCluster(Connection producer, Connection configured) {
     String conflict = "The producer is %s, which differs from %s".formatted(producer, configured);

@@ -20,7 +20,7 @@ import org.springframework.kafka.core.ProducerPostProcessor;
 
 /**
  * Makes a factory's producers send the listed topics through the outbox, and all others as before.
- * It uses a proxy, because the interface differs between Kafka 3 and 4.
+ * The listed topics are those of {@code outbox.kafka.topics}. This class wraps each producer in a dynamic proxy, because the {@code Producer} interface differs between Kafka 3 and 4.
  */
 record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     implements ProducerPostProcessor<K, V> {
@@ -70,8 +70,7 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
 
     /**
-     * Returns the producer that writes to the outbox. It is created on first use, because a
-     * producer that cannot use the outbox may never need to.
+     * Returns the producer that writes to the outbox. It is created on first use, because creating it fails for unsupported settings, and a producer with such settings may never send a listed topic.
      */
     private synchronized Producer<K, V> outbox() throws SQLException {
       try {

@@ -13,8 +13,7 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * Appends events and handles the locks of {@code outbox.lock-aggregates} across suspended
- * transactions. PostgreSQL does not know that a suspended transaction waits for the inner one, so
- * it detects no deadlock that involves both.
+ * transactions. Spring suspends a transaction while the same thread runs an inner transaction, as with {@code REQUIRES_NEW}. PostgreSQL does not know that the suspended transaction waits for the inner transaction, so it detects no deadlock that involves both.
  */
 final class AggregateLocks {
   private static final String LOCK_NOT_AVAILABLE = "55P03";

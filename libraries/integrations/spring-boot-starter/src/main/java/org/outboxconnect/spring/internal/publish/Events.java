@@ -62,7 +62,7 @@ public final class Events {
                             .formatted(event.getClass().getName())));
     OutboxEvent built = type.toEvent(event, writer.event(), beans);
     // Refuse an empty payload unless the event is a record. A record's components are always
-    // visible to the mapper, so there an empty object is intended.
+    // visible to the mapper, so if a record gives an empty object, that is intended.
     if (built.payloadJson().equals("{}") && !(event instanceof Record)) {
       throw new IllegalArgumentException(
           "Cannot publish %s: the mapper found no properties, so the payload would be empty. [Hint: add getters, or use a record]"

@@ -75,8 +75,7 @@ final class HibernateTransaction implements TransactionObserver {
   }
 
   /**
-   * Runs the last check, after the flush and all of Hibernate's callbacks. An exception from it
-   * rolls the transaction back.
+   * Runs the last check of whether the transaction may commit (see {@link Tracked}), after the flush and all of Hibernate's callbacks. An exception from the check rolls the transaction back.
    */
   @Override
   public void beforeCompletion() {

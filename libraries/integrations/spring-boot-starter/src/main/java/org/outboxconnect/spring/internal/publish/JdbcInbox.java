@@ -17,8 +17,7 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Records IDs in an SQL inbox in Spring's current transaction. Like an event, the inbox row keeps
- * its transaction from committing only a part of its changes.
+ * Records IDs in an SQL inbox in Spring's current transaction. As when an event is published, recording an ID adds a check before the commit, which keeps the transaction from committing only a part of its changes.
  */
 public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
   @Override
@@ -70,7 +69,7 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
 
   /**
    * Throws if the table or a privilege is missing, because Spring Kafka's default error handler
-   * would drop every record. An unavailable database passes.
+   * would drop every record. It does not throw if the database is unavailable.
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))

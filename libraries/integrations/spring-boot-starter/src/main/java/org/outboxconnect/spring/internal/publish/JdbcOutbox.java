@@ -89,7 +89,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
           dataSource,
           connection -> {
             // Take no aggregate lock. This transaction has no change whose commit order matters,
-            // and a lock's holder may be waiting for it.
+            // and the transaction that holds the lock may be waiting for this send, which would be a deadlock.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -126,8 +126,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
         dataSource,
         connection -> {
           // Check Spring's read-only flag. LazyConnectionDataSourceProxy does not mark the
-          // connections of its read-only DataSource as read-only, so after the first statement the
-          // writer cannot tell.
+          // connections of its read-only DataSource as read-only, so after the first statement the writer cannot tell from the connection that the transaction is read-only.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(

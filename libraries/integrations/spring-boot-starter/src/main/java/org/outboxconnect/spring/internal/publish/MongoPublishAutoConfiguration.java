@@ -59,7 +59,7 @@ public final class MongoPublishAutoConfiguration {
         Binder.get(environment).bind("outbox.housekeeping.retention", Duration.class).isBound()
             ? properties.getHousekeeping().getRetention()
             : null;
-    if (installs || retention != null) { // otherwise the application may start before its database
+    if (installs || retention != null) { // if neither applies, the start must not need the database
       outbox.current().keepPublishedEvents(retention);
     }
     return outbox;

@@ -39,8 +39,7 @@ final class R2dbcOutbox implements ReactiveOutbox {
   private static final String ENDED = "outbox_transaction_has_ended";
 
   /**
-   * Gives the first parameter in the expected transaction. In any other, the cast fails. Its text
-   * includes a parameter, or the planner could evaluate it for a generic plan.
+   * The SQL expression that replaces a command's first parameter. If the command runs in the expected transaction, the expression returns that parameter. In any other transaction, it casts an invalid text to an array, which makes the command fail. That text includes a parameter, because the planner could evaluate a constant text, and fail, while it builds a generic plan.
    */
   private static final String FIRST_PARAMETER =
       "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%1$d THEN $1::text[] ELSE ('"

@@ -7,9 +7,7 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Refuses an application statement that would have selected another database than an earlier event
- * of its transaction did. Behind a lazy proxy, the first statement selects a transaction's
- * database, even if that statement writes an event.
+ * Keeps an application statement from running in the wrong database of a routing data source. Behind a {@code LazyConnectionDataSourceProxy}, the first statement selects the database for the whole transaction, even if that statement writes an event. If an event came first, this guard refuses an application statement for which the router would select another database.
  */
 final class RouteGuard {
 

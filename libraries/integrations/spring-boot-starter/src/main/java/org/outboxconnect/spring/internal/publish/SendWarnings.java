@@ -26,8 +26,7 @@ final class SendWarnings {
   }
 
   /**
-   * Warns after a rollback if the sender may not know that its records were discarded. If the owner
-   * of a failed transaction tried to commit it, the owner has not seen the exception.
+   * Warns after a rollback if the sender may not know that its records were discarded. If the code that began a failed transaction still tried to commit it, that code has not seen the exception.
    */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {
@@ -43,14 +42,12 @@ final class SendWarnings {
   }
 
   /**
-   * Names the innermost send callback in the current stack, if it runs inside the transaction. A
-   * method reference is named by its caller.
+   * Names the innermost send callback in the current stack, if it runs inside the transaction. If the callback is a method reference, the result names the application code that called it.
    */
   private static Optional<String> inlineCallback() {
     List<StackFrame> frames = StackWalker.getInstance().walk(all -> all.toList());
     List<StackFrame> callers = frames.stream().dropWhile(frame -> !runsCallback(frame)).toList();
-    // Require a transaction among the callback's callers. Otherwise the whole transaction runs in
-    // that callback.
+    // Report the callback only if Spring's transaction code is among its callers. If it is not, the transaction began inside the callback, so the callback does not run inside the transaction.
     if (callers.stream().noneMatch(SendWarnings::isOfTransaction)) {
       return Optional.empty();
     }

@@ -48,7 +48,7 @@ final class SeparateTransaction {
       return;
     }
     TransactionSynchronizationManager.setCurrentTransactionReadOnly(
-        false); // a router may choose a replica by it
+        false); // a routing data source may choose a replica if this flag is set
     try (Connection connection = borrow(source)) {
       commit(connection, write);
     } finally {
@@ -57,8 +57,7 @@ final class SeparateTransaction {
   }
 
   /**
-   * Takes a further connection from the pool. The thread whose wait would complete a deadlock fails
-   * instead, which lets the others continue.
+   * Takes a further connection from the pool. If every connection of the pool would then belong to a thread that waits for a further one, none of them could continue. In that case this thread fails instead of waiting, which lets the others continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
     int held = heldConnections(source);
@@ -129,7 +128,7 @@ final class SeparateTransaction {
   private static boolean isWritable(Connection connection) {
     try {
       return !connection.isClosed() && !connection.isReadOnly();
-    } catch (SQLException busy) { // MySQL's driver asks the server, unless it streams a result
+    } catch (SQLException busy) { // MySQL's driver asks the server, which fails while it streams a result
       return false;
     }
   }

@@ -31,7 +31,7 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     Tracked transaction = writable().filter(open -> !Requests.isSending()).orElse(null);
     event.topic().ifPresent(topic -> noteOrder(topic, transaction));
     if (!(outbox.get() instanceof RecordStore store)) {
-      outbox.get().publish(event); // the test kit's, or the application's own
+      outbox.get().publish(event); // an Outbox bean of the test kit or the application
     } else if (transaction != null) {
       if (transaction.execution.isRollbackOnly()) {
         outside.reportDoomed(event.topic().orElseThrow());

@@ -28,8 +28,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The state of one transaction that {@link TransactionTracker} follows. Its callbacks run before
- * all others.
+ * The state of one transaction that {@link TransactionTracker} follows. Its callbacks run before all other transaction synchronizations. Immediately before the commit, it runs the <i>last check</i>, which throws if the transaction must not commit, for example because one of its events could not be written.
  */
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
@@ -66,7 +65,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private @Nullable UnexpectedRollbackException refusal;
   private @Nullable UUID id;
   private boolean lacksEvent;
-  private boolean hasFailed; // in a statement or a participant
+  private boolean hasFailed; // a statement or an inner transactional method has failed
   private boolean flushing;
   private boolean isCompleting;
   private @Nullable Integer outcome; // null until Spring reports one
@@ -76,7 +75,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // Claim the manager's own resource even if it has an owner, because the JDBC manager takes over
+    // Count the manager's own resource as this transaction's even if another tracked transaction owns it, because the JDBC manager takes over
     // the connection that an ended JPA transaction has left bound.
     Object begun =
         manager instanceof ResourceTransactionManager own
@@ -139,7 +138,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the starter's own statements, which the route guard must not take for the application's.
+   * Runs the starter's own statements, which the {@link RouteGuard} must not mistake for statements of the application.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -155,7 +154,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        holder.getConnection().createStatement().close(); // runs the hook
+        holder.getConnection().createStatement().close(); // makes StatementHook set the guard's mark
       } catch (SQLException unavailable) {
         // Ignore the failure, because Spring's savepoint fails in the same way.
       }
@@ -163,8 +162,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Marks the transaction for rollback because an event is missing. It does so as a participant, so
-   * that the commit throws. The owner's own mark would roll back silently.
+   * Marks the transaction for rollback because an event is missing. It joins the transaction as a participant, like an inner {@code @Transactional} method, and sets the flag there, so that the commit throws. If the flag were set on the status of the code that began the transaction, Spring would roll back without an exception.
    */
   void setRollbackOnly() {
     lacksEvent = true;
@@ -199,8 +197,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   void beforeManagerCommits() {
     flushing = true;
     isPastLastCheck = hibernate == null;
-    // With Hibernate, leave a guarded transaction's check until after the flush, because the
-    // guard's mark can be checked only once.
+    // With Hibernate, if a TransactionGuard watches the statements, leave the check until after the flush. The guard can verify only once that the database has not ended the transaction.
     if (hibernate == null || guarded == null || lacksEvent) {
       check();
     }
@@ -217,8 +214,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Throw another type, and keep this exception for later. Spring would assume that the
-      // transaction is already rolled back, and its cleanup would commit it.
+      // Throw another type, and keep this exception for reportRefusal. On an UnexpectedRollbackException, Spring would assume that the transaction is already rolled back, and Spring's cleanup would then commit it.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
     } catch (AbortedTransactionException aborted) {
@@ -292,7 +288,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   public void afterCommit() {
     outcome = STATUS_COMMITTED;
     if (lacksEvent && hibernate != null && hibernate.hasRolledBack) {
-      throw TransactionGuard.missingEvent(); // Spring has missed the flag, and Hibernate is silent
+      throw TransactionGuard.missingEvent(); // Spring missed the rollback-only flag, and Hibernate rolled back silently
     }
     if (wakeUp != null && !afterCommit.isEmpty()) {
       wakeUp.run();

@@ -9,10 +9,8 @@ import org.outboxconnect.sql.internal.Sql;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
- * Keeps a transaction from committing after the database or the writer has rolled it back. Outside
- * PostgreSQL, the statements that follow a caught deadlock begin a new transaction, in which the
- * event would commit without the earlier changes. Only a mark from before the first statement can
- * show that.
+ * Keeps a transaction from committing after the database or the writer has rolled it back. On databases other than PostgreSQL, the statements that follow a caught deadlock begin a new transaction, in which the
+ * event would commit without the earlier changes. To detect that, the guard sets a <i>mark</i>, such as a savepoint, which disappears when the transaction ends. The mark has to be set before the transaction's first statement.
  */
 final class TransactionGuard {
 
@@ -28,7 +26,7 @@ final class TransactionGuard {
     try {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      mark = () -> false; // this matters only if the transaction publishes
+      mark = () -> false; // fails the commit, but only if the transaction publishes
     }
   }
 
@@ -47,7 +45,7 @@ final class TransactionGuard {
       throw new UnexpectedRollbackException(
           "The transaction cannot commit, because a deadlock or a DDL statement has ended it early. A deadlock has undone what preceded it; DDL has committed that, including events. [Hint: let a deadlock end the transaction, and retry it as a whole; run DDL outside it]");
     }
-    mark = () -> true; // checking has removed it
+    mark = () -> true; // the check has removed the mark, so later checks must pass without it
   }
 
   static UnexpectedRollbackException missingEvent() {

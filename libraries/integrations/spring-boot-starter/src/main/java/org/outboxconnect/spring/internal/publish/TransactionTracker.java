@@ -20,7 +20,7 @@ import org.springframework.util.ClassUtils;
 /**
  * Follows the transactions of every transaction manager bean. After a commit or rollback, Spring
  * still hands out the old connection to callbacks, and what they write on it is lost or commits
- * separately. The driver cannot tell, so the end of each transaction is recorded here.
+ * separately. The JDBC driver cannot tell that Spring's transaction has ended, so the end of each transaction is recorded here.
  */
 final class TransactionTracker implements BeanPostProcessor {
   static final boolean HAS_HIBERNATE =
@@ -30,8 +30,7 @@ final class TransactionTracker implements BeanPostProcessor {
               TransactionTracker.class.getClassLoader());
 
   /**
-   * The thread's transactions, innermost first. Spring's list of synchronizations lacks those that
-   * are suspended, and is copied and sorted for each call.
+   * The thread's transactions, innermost first. Spring's list of synchronizations cannot serve instead, because it lacks the suspended transactions, and is copied and sorted for each call.
    */
   private static final ThreadLocal<Deque<Tracked>> STACK = ThreadLocal.withInitial(ArrayDeque::new);
 
@@ -56,8 +55,7 @@ final class TransactionTracker implements BeanPostProcessor {
     }
 
     /**
-     * Sets the guards' marks before a nested transaction creates its savepoint. A rollback to an
-     * earlier savepoint would remove the savepoint that serves as a mark.
+     * Makes each {@link TransactionGuard} set its mark before a nested transaction creates its savepoint. The mark can itself be a savepoint. If it were set later, a rollback of the nested transaction would remove it.
      */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -82,7 +80,7 @@ final class TransactionTracker implements BeanPostProcessor {
     }
 
     /**
-     * Starts the last check, after all BEFORE_COMMIT callbacks. An exception from it rolls the
+     * Starts the last check of whether the transaction may commit, after all BEFORE_COMMIT callbacks. An exception from the check rolls the
      * transaction back.
      */
     @Override

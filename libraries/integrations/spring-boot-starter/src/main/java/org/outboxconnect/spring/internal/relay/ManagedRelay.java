@@ -36,9 +36,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Starts the relay now, unless it has been started before. An event with an explicit topic needs
-   * this while the application starts, because the outbox must have the relay's list of topics
-   * first.
+   * Starts the relay now, unless it has been started before. This is needed if the application, while it is still starting, publishes an event that names its own topic. The relay has to register its list of such topics with the outbox before that event is written.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {

@@ -83,7 +83,7 @@ public final class RelayAutoConfiguration {
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
     context
         .getBeanProvider(Migrations.class)
-        .ifAvailable(applied -> {}); // the migrations also find the table
+        .ifAvailable(applied -> {}); // creating that bean also locates the outbox table
     OutboxRelay.Builder builder =
         OutboxRelay.builder()
             .drainTimeout(properties.drainTimeout())

@@ -2,7 +2,7 @@ package org.outboxconnect.spring.internal.relay;
 
 import java.util.Map;
 
-/** The Kafka settings of the producer that the relay replaces. */
+/** The Kafka settings of the application's producer, in whose place the relay sends the records. */
 public interface RelayConnection {
 
   /**

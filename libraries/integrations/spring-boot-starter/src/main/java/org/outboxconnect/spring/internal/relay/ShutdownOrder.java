@@ -18,7 +18,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Makes Spring destroy the beans that can send first, then the outbox, then the relay, and the
- * database last. A template hides from Spring that its users depend on all of these.
+ * database last. A bean that sends with a {@code KafkaTemplate} needs all of these, but Spring sees only its dependency on the template.
  */
 public final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
 
@@ -71,7 +71,7 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
     }
     ConfigurableListableBeanFactory beans = context.getBeanFactory();
     String[] senders = beans.getDependentBeans(SENDERS);
-    if (senders.length > 0) { // topics are listed
+    if (senders.length > 0) { // only if outbox.kafka.topics lists topics
       List<String> created = List.of(beans.getSingletonNames());
       Stream.concat(
               Stream.of(senders), Stream.concat(namesOf(EXECUTOR), withDestroyCallbacks(beans)))

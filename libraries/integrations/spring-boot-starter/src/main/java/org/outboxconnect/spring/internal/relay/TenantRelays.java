@@ -31,7 +31,7 @@ import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Runs a relay for each further target of a routing data source, and reports every database that
+ * Runs a relay for each <i>tenant</i>, which is a target of a routing data source other than the one that the application's own relay reads. It also reports every database that
  * has received events but has no relay. Thread-safe.
  */
 final class TenantRelays {
@@ -126,8 +126,7 @@ final class TenantRelays {
   }
 
   /**
-   * Returns the router's targets with their keys. It omits the target that is selected outside a
-   * tenant, which has the application's relay.
+   * Returns the router's targets with their keys. It omits the target that the router selects when no tenant is set, because the application's own relay reads that target.
    */
   private Map<DataSource, String> targets() {
     Map<DataSource, String> targets = new HashMap<>();
