@@ -3,7 +3,7 @@ package org.outboxconnect.relay.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unpublished event as it is stored. The engine validates it, so any part may be missing.
+ * An unpublished event as it is stored. Any part may be missing, because the relay validates the row only after the store has returned it.
  *
  * @param payload JSON text, which is published unchanged unless the headers name another format
  * @param headers a JSON object

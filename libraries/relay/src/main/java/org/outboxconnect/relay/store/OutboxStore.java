@@ -15,7 +15,7 @@ public interface OutboxStore extends AutoCloseable {
   void writeErrors();
 
   /**
-   * Leaves a message for the other processes of a host, in place of the last one. A Connect task
+   * Stores a message that the other processes of the same connector can read with {@link #lastPost}. It replaces the previous message. A Connect task
    * asks its connector for a restart in this way. By default, the message is dropped.
    */
   default void post(String message) throws StoreException {}

@@ -11,8 +11,7 @@ import java.util.function.Predicate;
  *
  * <p>The store assigns each aggregate to one of {@link #BUCKETS} buckets, and each bucket to at
  * most one session. A session keeps its buckets while its process runs, also without calls, and
- * loses them within {@link StoreSettings#sessionTimeout} if the process freezes. Kafka cannot be
- * fenced, so order does not rely on ownership: every owner starts at the oldest unpublished event
+ * loses them within {@link StoreSettings#sessionTimeout} if the process freezes. Nothing can stop a former owner from still sending to Kafka, so the order of events does not rely on ownership: every owner starts at the oldest unpublished event
  * of an aggregate.
  */
 public interface StoreSession extends AutoCloseable {
@@ -47,7 +46,7 @@ public interface StoreSession extends AutoCloseable {
    * returned or excluded, until {@link #rescan}.
    *
    * @return empty if the query is outdated, because the store has reset its positions or may have
-   *     parked events itself, or an operator has resolved some
+   *     parked events itself, or an operator has resolved some parked events
    */
   Optional<Batch> read(Query query) throws StoreException;
 
@@ -63,8 +62,7 @@ public interface StoreSession extends AutoCloseable {
    * Moves unpublished events out of the range that reads examine, so that they cost nothing until
    * the next {@link #rescan}. A store whose reads skip them anyway needs no implementation.
    *
-   * <p>The session has read the events, and has confirmed its buckets since. Every later owner
-   * therefore finds them in its first scan, however late this call takes effect. The store may
+   * <p>The caller guarantees that the session has read the events, and has since confirmed that it still owns its buckets (see {@link #mark}). Every later owner of the buckets therefore finds the events in its first scan, however late this call takes effect. The store may
    * leave any of them in place, and never has to move one back.
    */
   default void hold(List<Event> events) throws StoreException {}
@@ -188,7 +186,7 @@ public interface StoreSession extends AutoCloseable {
     /** Marks events as published, and returns how many it has marked. */
     int mark(List<Event> events) throws StoreException;
 
-    /** Whether it uses several connections. Otherwise the session marks some of the events. */
+    /** Whether it marks on several connections at once. If it does not, the session shares the work by marking some of the events itself. */
     default boolean isParallel() {
       return false;
     }

@@ -12,7 +12,7 @@ import java.util.List;
  * @param readsCreatedAt whether rows must include their creation time
  * @param maxBatchBytes a read ends with the event that reaches this size
  * @param maxEventBytes a larger event cannot be sent, so a read returns {@link EventRow#tooLarge}
- * @param explicitTopics the relay's allow-list, for a store that shows it to writers
+ * @param explicitTopics the topics that an event may name as its destination, for a store that shows this list to writers
  */
 public record StoreSettings(
     String table,

@@ -1,5 +1,5 @@
 /**
- * What the polling engine needs from a database. {@link org.outboxconnect.relay.store.StoreSession}
+ * What the polling relay needs from a database. {@link org.outboxconnect.relay.store.StoreSession}
  * states the guarantees, and {@code outbox-store-contract} tests them.
  */
 @NullMarked

@@ -153,8 +153,7 @@ public final class DynamoDbOutbox {
 
   /**
    * Records the aggregates whose counter is behind their stored events: the put of an event was
-   * refused, but that of the counter was not. A backup can hold an event without the change of its
-   * counter, whereas a faster writer changes both.
+   * refused, but that of the counter was not. This can happen after a restore, because a backup can hold an event without the change of its counter. A concurrent writer that was faster would have changed both.
    */
   private void noteCountersBehind(TransactWriteItemsRequest sent, List<Integer> refused) {
     refused.stream()

@@ -126,7 +126,7 @@ public final class FirestoreOutbox {
       for (OutboxWriter.Row row : rows) {
         Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
         fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
-        // A key that is taken fails the commit, as for any duplicate.
+        // If the event ID already exists as a key without a hash, use that key again, so that the commit fails as it does for any duplicate ID.
         String key =
             setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
         transaction.create(events.document(key), fields);
@@ -136,8 +136,7 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Returns the switch document of {@link EventKeys}, which is cached for a minute. It is read
-   * outside the transaction, which would lock it.
+   * Returns the document that switches writers to hashed keys (see {@link EventKeys}), which is cached for a minute. It is read outside the transaction, because a read inside the transaction would lock it.
    */
   private DocumentSnapshot keySetting() {
     DocumentSnapshot known = keys;

@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
-/** How a host passes messages to Kafka. Only the engine's thread calls it. */
+/** Passes the messages of the polling {@link Engine} to Kafka. The engine's <i>host</i>, which is a Connect task or the embedded relay, implements it. Only the engine's thread calls it. */
 public interface Sender {
 
   /** Waits up to {@code maxMillis} until messages can be sent, and returns whether they can. */
@@ -18,7 +18,7 @@ public interface Sender {
   }
 
   /**
-   * Sends messages in this order, now or later, and settles the receipt of each. After a refusal,
+   * Sends messages in this order, now or later, and reports the outcome of each through {@link Outcomes.Receipt#settle}. After a refusal,
    * it must not send later messages of that aggregate until {@link #awaitReady} has returned.
    */
   void add(List<Message> messages) throws InterruptedException;

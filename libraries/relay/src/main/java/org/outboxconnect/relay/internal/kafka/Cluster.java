@@ -11,8 +11,7 @@ final class Cluster implements AutoCloseable {
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How long Kafka may be silent before it counts as unreachable. Two probes in a row have failed
-   * by then.
+   * How long Kafka may be silent before it counts as unreachable. By then, two probes in a row have failed. A probe here is the periodic request for the cluster's ID.
    */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 

@@ -37,7 +37,7 @@ final class FailingTopics {
     }
   }
 
-  /** Whether the message goes to a failing topic or partition, and so is a probe. */
+  /** Whether the message goes to a failing topic or partition, and so is sent only to test whether the outage has ended. */
   boolean contains(Receipt receipt) {
     return !causes.isEmpty()
         && causes.keySet().stream().anyMatch(outage -> outage.concerns(receipt));

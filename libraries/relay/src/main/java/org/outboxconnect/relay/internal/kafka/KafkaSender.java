@@ -121,8 +121,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each listed topic that is missing or may not be written to. A misspelled name shows
-   * nowhere else, because the sends to the real topic still arrive.
+   * Warns about each listed topic that is missing or may not be written to. Nothing else would reveal a misspelled name in the list, because the application's sends to the real topic bypass the outbox and still arrive.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -231,8 +230,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Disconnects, and returns the exception that ends the session. Otherwise the events without an
-   * outcome would stay in flight, and later ones would arrive before them.
+   * Disconnects, and returns an exception that makes the relay close its database session and start again. If the session continued, the events without an outcome would stay in flight, and later events would arrive before them.
    */
   private IllegalStateException abandonSession() {
     disconnect();
@@ -280,7 +278,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Sends the queued messages that fit the window. Call it after a poll that found the sender
+   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight. Call it after a poll that found the sender
    * ready.
    */
   public void release() throws InterruptedException {
@@ -288,7 +286,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     Map<String, Integer> partitions = new HashMap<>();
     hasRefused = false;
     int sent = 0;
-    // After an outage, each further message could block until its own timeout.
+    // Stop as soon as a message is refused because of an outage, since each further message could block until its own timeout.
     while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
       Message message = queue.remove();
       try {
@@ -305,7 +303,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
         current.fail(
             message,
             e instanceof ExecutionException && e.getCause() instanceof Exception cause ? cause : e);
-        break; // the engine withdraws the topic's other messages
+        break; // the caller then withdraws the topic's other queued messages
       }
     }
     if (sent > 0) {

@@ -47,7 +47,7 @@ final class OrderedProducer {
   private static final int ANY_PARTITION = -1;
 
   /**
-   * A message in flight. A probe has no size, because it can stay for a whole outage.
+   * A message in flight. A <i>probe</i>, which is a message that tests whether an outage has ended, has the size 0. It can stay in flight for the whole outage, and must not use up the {@link SendWindow}.
    *
    * @param ownIndex its partition, unless the aggregate ID determines that
    */
@@ -55,7 +55,7 @@ final class OrderedProducer {
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
     /**
      * The part of the topic that has to wait if this message fails. It is the whole topic unless
-     * the aggregate ID determines the partition, because the engine knows only aggregate IDs.
+     * the aggregate ID determines the partition, because the relay selects the events that wait only by their aggregate IDs.
      */
     Partition partition() {
       return ownIndex == null
@@ -206,7 +206,7 @@ final class OrderedProducer {
       boolean isLast = lastOfAggregate.remove(sent.aggregate, sent);
       Refusal refusal = error == null ? null : refusalOf(sent, error, isFatal);
       // Records that the application wrote through a Kafka producer keep their order across keys
-      // too, so an outage must cancel the later ones. A probe has no successor.
+      // too, so an outage must cancel the later ones. This does not apply to a probe (size 0), because nothing is sent behind it.
       boolean isOvertaken =
           refusal != null
               && refusal != Refusal.CANCELLED
@@ -250,8 +250,7 @@ final class OrderedProducer {
 
   /**
    * Closes the producer if messages wait for a partition without a leader, and refuses those
-   * messages. They would otherwise fill the window until they expire. Waiting probes do not cause
-   * this.
+   * messages. They would otherwise fill the window until they expire. If only probes are waiting, the producer stays open.
    */
   void abandonLeaderless() {
     List<Sent> waiting;

@@ -80,7 +80,7 @@ public final class ProducerSettings {
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
     settings.put("retries", Integer.MAX_VALUE);
-    // With more, a later batch could already be on the wire when an earlier one fails.
+    // Allow only one request in flight. With more, a later batch could already be on the wire when an earlier one fails.
     settings.put("max.in.flight.requests.per.connection", 1);
     settings.put("linger.ms", 0);
     settings.put("batch.size", batchBytes);
@@ -93,8 +93,7 @@ public final class ProducerSettings {
   }
 
   /**
-   * Serializes a message's payload, and also writes its headers. By this point, a tracing agent has
-   * replaced {@code traceparent} with the relay's own span, and cannot change it afterwards.
+   * Serializes a message's payload, and also writes its headers. The headers are written here because a tracing agent replaces {@code traceparent} with the relay's own span during the send. The serializer runs after that, so the agent cannot overwrite the event's own header.
    */
   private static final class MessageSerializer implements Serializer<Message> {
 

@@ -132,7 +132,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
           TopicDescription description = await(topic.getValue());
           Set<AclOperation> allowed =
               requireNonNullElse(description.authorizedOperations(), Set.of());
-          // Not every implementation of the protocol reports operations.
+          // Not every Kafka-compatible broker reports the allowed operations, so a missing WRITE counts as a denial only if DESCRIBE is reported.
           boolean isDenied =
               allowed.contains(AclOperation.DESCRIBE) && !allowed.contains(AclOperation.WRITE);
           facts.put(

@@ -39,7 +39,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
     Map<Integer, Integer> doubtful = new HashMap<>();
     for (TopicPartitionInfo partition : topic.partitions()) {
       int inSync = partition.isr().size();
-      // Recent brokers ask for no more replicas than a partition has, so only missing ones count.
+      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a partition can have too few only if one of its replicas is out of sync.
       boolean lacksReplica = inSync < partition.replicas().size();
       if (partition.leader() == null || partition.leader().id() < 0) {
         unavailable.add(partition.partition());

@@ -9,7 +9,7 @@ public interface Definition {
   /** Whether any of them exists. */
   boolean exists();
 
-  /** Whether all of them exist. By default, one part stands for all. */
+  /** Whether all of them exist. By default, it assumes that all exist if any does. */
   default boolean isComplete() {
     return exists();
   }
@@ -39,7 +39,7 @@ public interface Definition {
   /** Removes them with their data. */
   void drop();
 
-  /** Names them, as the object of "Create" and "Remove". */
+  /** Names them, in a phrase that can follow "Create" or "Remove" in a plan. */
   String summary();
 
   /**

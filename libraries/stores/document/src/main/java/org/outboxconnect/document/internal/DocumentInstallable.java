@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.outboxconnect.storeadmin.Installable;
 
-/** Installs and removes a {@link Definition}. */
+/** Installs and removes a <i>part</i>, which is an outbox or the inbox, according to its {@link Definition}. */
 abstract class DocumentInstallable<D extends Definition> implements Installable {
 
   final DocumentAdmin admin;
@@ -41,8 +41,7 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   /**
-   * Returns the whole script, even if the part is installed, because it has the privileges, and
-   * indexes that we cannot check.
+   * Returns the whole script, even if the part is installed, because the script also lists the required privileges, and indexes whose existence we cannot check.
    */
   @Override
   public String script() {

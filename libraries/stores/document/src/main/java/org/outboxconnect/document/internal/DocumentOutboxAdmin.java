@@ -18,7 +18,7 @@ import org.outboxconnect.storeadmin.RecordedReplays;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.Replays;
 
-/** One outbox. Ages compare this machine's clock with the writers' and relays'. */
+/** Administers one outbox in a document store. The ages that it reports compare this machine's clock with times from the clocks of the writers and relays. */
 final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     implements OutboxAdmin {
 
@@ -135,7 +135,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that counts. If the list was cut off, the store is asked,
+   * The age of the oldest waiting event that matches {@code counts}. If the list was cut off at {@link #MAX_COUNTED}, the store is queried for that event,
    * because the list is in the order of the sequence numbers and may lack that event.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {

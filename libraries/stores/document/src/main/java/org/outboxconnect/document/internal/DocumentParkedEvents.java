@@ -94,8 +94,7 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Releases parked events for a retry. The entries are read again for each swap, which fails if
-   * one has changed since.
+   * Releases parked events for a retry. The entries are read again for each attempt to update the {@link SharedState}, and the attempt fails if an entry has changed since it was read.
    */
   @Override
   public void release(List<String> ids) {

@@ -40,7 +40,7 @@ record DocumentPendingEvents(DocumentOutboxAdmin admin) implements PendingEvents
             .map(Item::key)
             .toList();
     for (List<String> chunk : Items.chunks(keys, FETCHED_ITEMS)) {
-      // The backlog can be outdated.
+      // Fetch the items again, because the listing of the backlog can be outdated.
       Map<String, Item> current =
           admin.call(outbox -> Items.pendingByKey(outbox, chunk, withContent));
       for (String key : chunk) {

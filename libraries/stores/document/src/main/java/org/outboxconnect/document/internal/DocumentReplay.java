@@ -99,8 +99,7 @@ final class DocumentReplay implements OutboxAdmin.Replay {
   }
 
   /**
-   * Makes the next events pending, and returns their number. It moves on to later events if none
-   * was left in a step: they may have expired, or another process may have taken them.
+   * Makes the next events pending, and returns their number. If none of the events in a step could be made pending, it moves on to later events. That happens if they have expired, or another process has already replayed them.
    */
   @Override
   public int advance(int limit) {

@@ -19,7 +19,7 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One lease, with its own client and change feed. */
+/** A relay's session with a document store. It holds a {@link Lease}, through which it owns its buckets, and has its own database client and change feed. */
 final class DocumentSession implements StoreSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(DocumentSession.class);
@@ -65,7 +65,7 @@ final class DocumentSession implements StoreSession {
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    store.abandoned.add(lease.id); // the session may join although the answer is lost
+    store.abandoned.add(lease.id); // begin can store the lease and still throw, if the reply is lost
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
     store.abandoned.remove(lease.id);
@@ -118,7 +118,7 @@ final class DocumentSession implements StoreSession {
         () -> {
           if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
             return Optional
-                .empty(); // the engine then reloads the parked events, also other relays'
+                .empty(); // makes the relay reload the parked events, including those that other relays parked
           }
           Batch batch = reader.read(query);
           if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
@@ -207,8 +207,7 @@ final class DocumentSession implements StoreSession {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(
               outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
-      // An event in the wrong bucket also concerns the owner of its aggregate, which has to hold
-      // back the later events.
+      // Keep an event that is stored with the wrong bucket if this relay owns either that bucket or the aggregate's correct bucket. The owner of the correct bucket has to hold back the aggregate's later events.
       loaded
           .entrySet()
           .removeIf(
@@ -232,8 +231,7 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Checks periodically whether a parked event has been published or deleted. A former owner can
-   * publish it, or an operator delete it, without changing its entry. Each check covers one event
+   * Checks periodically whether a parked event has been published or deleted. A former owner of its bucket can publish it, or an operator delete it, without changing its entry. Each check covers one event
    * in turn, so that the cost does not depend on their number.
    */
   private boolean isOneGone() {
@@ -275,8 +273,7 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Ends the lease and closes the client. After a failure, it leaves the lease to the next session,
-   * so as not to wait for the store again.
+   * Ends the lease and closes the client. After a failure, it leaves the lease for the next session to end, so that closing does not wait for the failing database again.
    */
   @Override
   public void close() {

@@ -16,8 +16,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 public interface EventCollection extends Definition {
 
   /**
-   * Lists the durable, unpublished events of these buckets. Only short ones may have their content.
-   * Each comes after the earlier unpublished events of its aggregate.
+   * Lists the durable, unpublished events of these buckets. Only short events may include their payload and headers. Each event comes after the earlier unpublished events of its aggregate. One run through this cursor is called a <i>pass</i>.
    *
    * @param includesHeld if false, the cursor may omit held events
    * @param wanted the cursor may omit other events, unless they precede a wanted one
@@ -30,8 +29,7 @@ public interface EventCollection extends Definition {
   }
 
   /**
-   * Like {@link #pending}, but only for the aggregates with the oldest events. It follows a pass
-   * that was cut short, and so never reached the high sequence numbers.
+   * Like {@link #pending}, but only for the aggregates with the oldest events. It is called after a pass that exceeded {@link #maxPass}, and so never reached the events with high sequence numbers.
    */
   default Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
     return () -> null;
@@ -41,8 +39,7 @@ public interface EventCollection extends Definition {
   Optional<Item> oldest(Predicate<Item> matches);
 
   /**
-   * Events of these buckets that may be absent from {@link #pending}, as far as they are cheap to
-   * find.
+   * Returns the events of these buckets that {@link #pending} may miss because of an invalid field, as far as they are cheap to find.
    */
   default List<Item> suspects(Set<Integer> buckets) {
     return List.of();
@@ -55,8 +52,7 @@ public interface EventCollection extends Definition {
    * Marks those of the items that are still unpublished as held. It may leave any of them
    * unchanged.
    *
-   * @param stateVersion a store that {@link #hidesHeld} changes nothing once the shared state has
-   *     another version
+   * @param stateVersion the expected version of the {@link SharedState}. If {@link #hidesHeld} is true and the state has another version, nothing is changed
    */
   void hold(List<Item> items, long stateVersion);
 

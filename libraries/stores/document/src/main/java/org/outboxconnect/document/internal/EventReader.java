@@ -21,10 +21,7 @@ import org.outboxconnect.relay.store.StoreSettings;
 
 /**
  * Reads the unpublished events in passes. A pass is one {@link EventCollection#pending} cursor,
- * which can span many reads, so a backlog is listed once. Content that it lacks is fetched for each
- * batch, which also drops what has been published meanwhile. Only the first complete pass after a
- * rescan lists held events. A pass that outlives its snapshot is followed by one for the oldest
- * events.
+ * which can span many reads, so a backlog is listed once. If the cursor lists events without their payloads and headers, these are fetched for each batch, and that fetch also drops the events that have been published meanwhile. Only the first complete pass after a {@link StoreSession#rescan} lists held events. A pass that lasts longer than its snapshot stays valid is ended, and the next pass lists only the aggregates with the oldest events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -37,7 +34,7 @@ final class EventReader implements AutoCloseable {
   private final Feed feed;
   private final boolean isMetered;
 
-  /** The events that the engine knows, without content. The marking thread reads it too. */
+  /** The events that the relay is tracking, such as those in flight or parked, without content. The thread that marks events as published reads this map too. */
   private final Map<Event, Item> items = new ConcurrentHashMap<>();
 
   /** The known events that a pass has returned since the last rescan. */
@@ -47,7 +44,7 @@ final class EventReader implements AutoCloseable {
   private final Map<Event, Item> heldBack = new HashMap<>();
 
   /**
-   * The events that the engine knew when the pass began. The pass can list them although they have
+   * The events that the relay was tracking when the pass began. The pass can list them although they have
    * been published since.
    */
   private Set<Event> knownAtStart = Set.of();

@@ -8,9 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Keeps relays of earlier releases away from buckets whose held events they cannot see, because
- * they would send the later events first. To them, the fence is a member that owns those buckets
- * and never expires.
+ * Keeps relays of earlier releases away from buckets whose held events they cannot see, because they would send the later events first. The fence is a pseudo-member in the {@link SharedState}, which lists the relays and their buckets. To an earlier release, it looks like a relay that owns those buckets and never expires.
  */
 final class Fence {
 
@@ -18,8 +16,7 @@ final class Fence {
   static final String MEMBER = "held-events";
 
   /**
-   * The fence's timeout of ten years. Its renewal time lies further back than that, so a status
-   * does not list it as running.
+   * The fence's timeout of ten years. The time of its last renewal is the epoch, which is longer ago than that, so the outbox's status does not list the fence as a running relay.
    */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 

@@ -20,7 +20,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  *
  * @param key the key by which its collection finds it
  * @param bucket {@link #NOT_PENDING} unless it waits for the relay
- * @param isHeld whether only a rescan lists it
+ * @param isHeld whether a relay has moved it out of the range that normal polls read, because it has to wait
  * @param size an estimate of its content's length
  * @param invalidField null if all fields that were read are valid
  */
@@ -96,7 +96,7 @@ public record Item(
             StoredForm.PAYLOAD,
             StoredForm.HEADERS)) {
       Object value = fields.get(name);
-      if (value != null && !(value instanceof String)) { // the engine reports missing ones
+      if (value != null && !(value instanceof String)) { // the relay's validation reports missing fields
         return name;
       }
     }
@@ -105,7 +105,7 @@ public record Item(
     } else if (time(fields, StoredForm.CREATED_AT) == null) {
       return StoredForm.CREATED_AT;
     }
-    // In another bucket, another relay would send it, out of order.
+    // An unpublished event must be in its aggregate's bucket. In any other bucket, a different relay would send it, out of order.
     String aggregateId = event.aggregateId();
     boolean isPublished = bucket == NOT_PENDING && time(fields, StoredForm.PUBLISHED_AT) != null;
     return aggregateId == null || isPublished || bucket == StoredForm.bucketOf(aggregateId)
@@ -162,7 +162,7 @@ public record Item(
     return createdAt == null ? StoredForm.CREATED_AT : null;
   }
 
-  /** Whether it was marked because Kafka had acknowledged it. */
+  /** Whether it was marked as published because Kafka had acknowledged it, and not because it was discarded. */
   public boolean isDelivered() {
     return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);
   }

@@ -16,9 +16,9 @@ import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * A session's membership in the {@link SharedState}. Thread-safe.
+ * The membership of one relay's session in the {@link SharedState}, which lists the relays and the buckets that each owns. Thread-safe.
  *
- * <p>It compares no clocks. A member counts its renewals, and another removes it after seeing the
+ * <p>Expiry does not compare the clocks of different machines. Each member counts its renewals, and another member removes it after seeing the
  * same count for a whole timeout, measured by its own monotonic timer. So a member keeps its
  * buckets for at least a timeout from the start of its last renewal.
  */
@@ -93,7 +93,7 @@ final class Lease {
 
   /**
    * Whether a member has not renewed for a whole timeout. If it has renewed since this state was
-   * read, the swap that removes it fails.
+   * read, the compare-and-swap of the state that would remove it fails.
    */
   private boolean isSilent(String session, SharedState.Member member) {
     long now = nanoTime.getAsLong();
@@ -158,9 +158,7 @@ final class Lease {
   }
 
   /**
-   * Returns the destinations that the other live members have declared. Only this method uses the
-   * members' clocks, because a refused relay does not stay long enough to observe their renewals.
-   * Ownership does not depend on it.
+   * Returns the destinations, which are digests of the topics and the Kafka cluster, that the other live members have declared. Only this method decides by the members' clocks whether they are alive. It has to, because a relay that is refused for a different destination does not run long enough to observe their renewals. The ownership of buckets does not depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();

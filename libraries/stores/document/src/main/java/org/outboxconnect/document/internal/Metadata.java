@@ -5,8 +5,7 @@ import java.util.Optional;
 import org.outboxconnect.relay.store.Parked;
 
 /**
- * Values that belong to an outbox. Each is stored as a released entry in no bucket: every release
- * reads all other records of the state collection as parked entries, and ignores such a one.
+ * Values that belong to an outbox. Each is stored as a {@link ParkedEntry} that has the state {@code RELEASED} and no bucket. This form is needed because every version of Outbox Connect reads all records of the state collection, apart from the {@link SharedState}, as parked entries. Every version ignores an entry of this form.
  */
 public enum Metadata {
   /** The version of the stored form. If the value is absent, the version is 1. */

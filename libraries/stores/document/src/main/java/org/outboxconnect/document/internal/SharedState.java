@@ -18,8 +18,7 @@ import org.outboxconnect.contract.internal.Line;
 
 /**
  * What the relays and operators of an outbox share. It is one record that changes only by
- * compare-and-swap, together with any parked entries, so each change depends on all that it has
- * read. An instance is a copy for one thread.
+ * compare-and-swap, together with any parked entries, so a change is stored only if nothing that it has read has changed meanwhile. An instance is a copy for one thread.
  */
 final class SharedState {
 

@@ -39,7 +39,7 @@ public final class StoredForm {
   public static final String SIZE = "size";
   public static final String CREATED_AT = "created_at";
 
-  /** The bucket. Only unpublished events have it, which keeps their index small. */
+  /** The field that holds an event's bucket. Only unpublished events have this field, which keeps the index on it small. */
   public static final String PENDING = "pending";
 
   /** True once a relay has moved an unpublished event out of the range that it polls. */

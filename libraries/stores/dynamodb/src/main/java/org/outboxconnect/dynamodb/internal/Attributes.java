@@ -35,7 +35,7 @@ public final class Attributes {
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * Added to {@code pending} of a held event, which moves it to another partition of the index.
+   * The offset that is added to the attribute {@code pending}, which holds the bucket, when an event is held. That moves the event to another partition of the index.
    * Every release reads only the low 64 bits of that number, and so still finds the bucket.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);

@@ -9,7 +9,7 @@ import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedExce
 import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 
 /**
- * Retries the writes to one table while it is throttled. The relay waits for its marks, and so
+ * Retries the writes to one table while it is throttled. The relay waits for the writes that mark its events as published, and so
  * sends no faster than the table allows. Thread-safe.
  */
 final class ConditionalWrites {
@@ -48,8 +48,7 @@ final class ConditionalWrites {
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
             || System.nanoTime() - lastSuccessNanos > MAX_STANDSTILL_NANOS) {
-          // If other writes succeed meanwhile, the timeout only means that the SDK's own
-          // retries took that long, and the write is retried.
+          // Give up, because no other write has succeeded since this one began, or in the last minute. While other writes succeed, a timeout only means that the SDK's own retries took that long, and the write is retried.
           throw e;
         }
       }

@@ -41,8 +41,7 @@ final class DynamoDbEvents extends DynamoDbState {
       "#aggregate, #sequence, #id, #event_type, #size, #created_at, #pending, #published_at, #replay";
 
   /**
-   * The key that {@link #rehearse} tries to update. No aggregate has it, because it lacks the
-   * space.
+   * The key that {@link #rehearse} tries to update. No aggregate has this key, because an aggregate's key has a space between its type and its ID.
    */
   private static final String REHEARSAL = "rehearsal";
 
@@ -81,7 +80,7 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches the events that the stream has reported, but that are still not marked after a while.
+   * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked as published after a while.
    * An item without {@code pending} or {@code created_at} is in the stream, but not in the index.
    */
   @Override

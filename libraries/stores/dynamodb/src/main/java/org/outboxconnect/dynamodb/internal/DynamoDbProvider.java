@@ -19,7 +19,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /**
- * Claims {@code dynamodb://REGION/PREFIX}. The tables are named {@code PREFIX.outbox} and so on.
+ * Provides the store for URLs of the form {@code dynamodb://REGION/PREFIX}. The tables are named {@code PREFIX.outbox} and so on.
  */
 public final class DynamoDbProvider extends DocumentProvider {
 

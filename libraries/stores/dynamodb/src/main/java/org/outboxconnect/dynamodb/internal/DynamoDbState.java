@@ -111,8 +111,7 @@ abstract class DynamoDbState extends Tables implements EventCollection {
     List<TransactWriteItem> actions = new ArrayList<>(List.of(Attributes.action(put)));
     entries.forEach((name, text) -> actions.add(change(name, next.version(), text)));
     try {
-      // Always a transaction: its token keeps a retry of the SDK from reporting a success as a
-      // conflict.
+      // Use a transaction even for a single item, because a transaction has an idempotency token. Without the token, the SDK's retry of a write that had succeeded would report a conflict.
       client.transactWriteItems(request -> request.transactItems(actions));
       return true;
     } catch (TransactionCanceledException e) {

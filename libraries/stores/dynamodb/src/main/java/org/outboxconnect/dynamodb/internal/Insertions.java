@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.document.internal.Item;
 
-/** The events that the stream has reported, and this relay has not marked. Thread-safe. */
+/** The new events that the table's DynamoDB stream has reported, and that this relay has not marked as published. Thread-safe. */
 final class Insertions {
   private static final int MAX_KEYS = 10_000;
   private static final long INDEX_LAG_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -25,7 +25,7 @@ import software.amazon.awssdk.services.dynamodb.model.TransactGetItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Lists the unpublished events of the aggregates that the index nominates.
+ * Lists the unpublished events of each aggregate that appears in the {@link PendingIndex}.
  *
  * <p>The index lags for each item separately, so it can show an event without its predecessor. Each
  * aggregate is therefore read consistently, backwards to the last event that Kafka has
@@ -81,7 +81,7 @@ final class Pass implements Cursor {
               next,
               next < range.getMin() ? MAX_QUERIED / 10 : next - range.getMin() + 2);
       if (page.isEmpty() || page.get(0).event().position() != next) {
-        // A query can see a part of a transaction. A transactional read cannot.
+        // The query did not return the expected event, so read it again in a transaction. A query can see only a part of a writer's transaction, whereas a transactional read sees all or nothing.
         Optional<Item> missed = transactionalRead(aggregate, next);
         if (missed.isEmpty()) {
           next = page.isEmpty() ? floor : page.get(0).event().position();
@@ -99,7 +99,7 @@ final class Pass implements Cursor {
         next = item.isDelivered() && next <= range.getMin() ? floor : next - 1;
       }
     }
-    // The engine parks those without a valid sequence number.
+    // Also return the indexed events without a valid sequence number, so that the relay parks them.
     return Stream.concat(
             nominated.stream().filter(item -> item.event().position() < 1), pending.stream())
         .toList();

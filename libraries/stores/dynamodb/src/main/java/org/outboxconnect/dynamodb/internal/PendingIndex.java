@@ -25,9 +25,7 @@ import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.paginators.QueryIterable;
 
 /**
- * Reads the sparse index of unpublished events. While none is held, one scan costs less than a
- * query for each bucket. Otherwise it queries the buckets that the stream has named, and all of
- * them every few seconds.
+ * Reads the sparse index of unpublished events. While no event is held, it scans the index, because one scan costs less than a query for each bucket. While events are held, it queries only the buckets for which the DynamoDB stream has reported new events, and all buckets every few seconds.
  */
 final class PendingIndex {
 
@@ -143,8 +141,7 @@ final class PendingIndex {
   }
 
   /**
-   * Finds the oldest matching event that is not a replay. Each lane is in the order of age, so its
-   * first match is enough.
+   * Finds the oldest matching event that is not a replay. A lane is one partition of the index: each bucket has a lane for its held events, and a lane for its other events. Each lane is sorted by age, so its first match is enough.
    */
   Optional<Item> oldest(Predicate<Item> matches) {
     List<AttributeValue> lanes =

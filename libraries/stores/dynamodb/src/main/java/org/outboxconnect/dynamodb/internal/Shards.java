@@ -21,8 +21,7 @@ import software.amazon.awssdk.services.dynamodb.model.StreamDescription;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /**
- * Reads all open shards of a stream, and their children after a split. Only the fact of a new event
- * matters, not its order.
+ * Reads all open shards of a DynamoDB stream, and their children after a split. The stream only serves to signal the relay that there are new events, so the order of its records does not matter.
  */
 final class Shards {
 
@@ -68,8 +67,7 @@ final class Shards {
       if (quiet <= REPEATED_SIGNALS) {
         signal.run();
       }
-      // Each round lists the shards while a child is due, and DescribeStream allows ten calls a
-      // second.
+      // Use the longest pause while waiting for the child of an ended shard. Every round then lists the shards, and DescribeStream allows only ten calls a second.
       TimeUnit.MILLISECONDS.sleep(
           childless.isEmpty()
               ? Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << quiet)

@@ -215,7 +215,7 @@ class Tables implements Definition {
           "Table [%s] has another key, or lacks its index".formatted(name),
           "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
     }
-    // Its index identifies the table of events, but many tables have the keys of the other two.
+    // The events table is recognized by its index. For the state table and the inbox, check a sample of the items, because many tables of an application have the same keys.
     boolean isReadable =
         table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
     if (!wanted.hasGlobalSecondaryIndexes()

@@ -9,8 +9,7 @@ import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * The IDs of event documents. Event IDs rise with time, which would send all writes to one of
- * Firestore's key ranges, so a hash precedes them. Earlier releases cannot relay such a document,
- * and so writers need a switch, which only a new installation gets by itself.
+ * Firestore's key ranges, so a document's ID is the event ID with a hash in front. Relays of earlier releases cannot publish such a document. Writers therefore add the hash only if the outbox has a <i>switch</i> document (see {@link #switchOf}). Only a new installation gets that document automatically.
  */
 public final class EventKeys {
   /** A field of the switch: whether a writer has to look for its event ID without the hash. */

@@ -14,7 +14,7 @@ import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * The collections of an outbox or inbox. One document marks them as installed. Indexes and the TTL
- * policy belong to another API, so the script has their definitions.
+ * policy belong to another API, so this class does not create them. {@link #script} returns the commands that do.
  */
 public class FirestoreCollections implements Definition {
 
@@ -71,7 +71,7 @@ public class FirestoreCollections implements Definition {
   @Override
   public void requireOurs() {
     boolean isInstalled = exists();
-    for (String name : names) { // a writer can have been faster than the installation
+    for (String name : names) { // a writer may have stored documents before the installation
       if (!store
           .await(store.firestore().collection(name).limit(SAMPLE).get())
           .getDocuments()
@@ -95,7 +95,7 @@ public class FirestoreCollections implements Definition {
       return document.get(TEXT) instanceof String text
           && Map.of(TEXT, text).equals(document.getData());
     }
-    // An installed outbox can have invalid events.
+    // An installed outbox can have invalid events, so there one of these fields is enough.
     Stream<String> fields =
         Stream.of(StoredForm.AGGREGATE_ID, StoredForm.SEQUENCE, StoredForm.PAYLOAD);
     return isInstalled ? fields.anyMatch(document::contains) : fields.allMatch(document::contains);

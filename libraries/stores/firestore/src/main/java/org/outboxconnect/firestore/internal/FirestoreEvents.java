@@ -39,9 +39,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in Firestore. A pass reads each group of buckets at one point in time, in the order of
- * the sequence numbers. A held event has its bucket plus 64 in {@code pending}, because no query
- * can ask for a missing field.
+ * An outbox in Firestore. The cursor of {@link #pending} reads each group of buckets at one point in time, in the order of the sequence numbers. The field {@code pending} holds an event's bucket, or its bucket plus 64 if the event is held. These two values are the bucket's <i>lanes</i>. A separate field for held events would not work, because no query can ask for the documents that lack a field.
  */
 final class FirestoreEvents extends FirestoreState {
 
@@ -101,9 +99,7 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Finds the events whose {@code pending} is not a bucket. It uses the listeners' index, which has
-   * those and also the events without a sequence number. Values of other types sort before or after
-   * the numbers.
+   * Finds the events whose {@code pending} is not a bucket. It uses the same index as {@link #watch}, which has those events and also the events without a sequence number. A value that is not a number sorts before or after all numbers, so the two queries find it too.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {

@@ -17,7 +17,7 @@ import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
 
-/** Claims {@code firestore://PROJECT} and {@code firestore://PROJECT/DATABASE}. */
+/** Provides the store for URLs of the forms {@code firestore://PROJECT} and {@code firestore://PROJECT/DATABASE}. */
 public final class FirestoreProvider extends DocumentProvider {
 
   private static final Pattern FORM =
@@ -59,7 +59,7 @@ public final class FirestoreProvider extends DocumentProvider {
     if (System.getenv("FIRESTORE_EMULATOR_HOST") == null) {
       try {
         options.setCredentials(
-            GoogleCredentials.getApplicationDefault()); // the SDK would hide the cause
+            GoogleCredentials.getApplicationDefault()); // if the SDK loaded them, it would hide why that failed
       } catch (IOException e) {
         throw new Failure.Known(Failure.NO_CREDENTIALS, String.valueOf(e.getMessage()));
       }

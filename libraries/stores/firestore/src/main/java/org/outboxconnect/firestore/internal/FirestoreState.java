@@ -16,8 +16,7 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * The leases and parked entries of an outbox: the marker, and the other documents of its
- * collection.
+ * Stores the relays' leases and the parked entries of an outbox. The leases are in the document that also marks the outbox as installed, and the parked entries are the other documents of the same collection.
  */
 abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 

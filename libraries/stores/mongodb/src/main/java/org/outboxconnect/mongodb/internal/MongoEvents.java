@@ -44,7 +44,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in MongoDB. A pass reads one majority-committed snapshot in the order of the sequence
+ * An outbox in MongoDB. A <i>pass</i>, which is one run through the cursor of {@link #pending}, reads one majority-committed snapshot in the order of the sequence
  * numbers.
  */
 public final class MongoEvents extends MongoState {
@@ -96,8 +96,7 @@ public final class MongoEvents extends MongoState {
         if (!includesHeld) {
           return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
-        // Clear the held flag of published events. Earlier releases leave it set, and it would hide
-        // a replay.
+        // Clear the held flag of published events. Earlier releases leave it set, and it would hide the event from polls if the event were replayed.
         events.updateMany(
             and(IS_HELD, eq(StoredForm.PENDING, null)),
             Updates.unset(StoredForm.HELD),

@@ -34,7 +34,7 @@ import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Claims {@code mongodb://} and {@code mongodb+srv://}. */
+/** Provides the store for URLs that begin with {@code mongodb://} or {@code mongodb+srv://}. */
 public final class MongoProvider extends DocumentProvider {
 
   /** The error codes for a missing collection, and for the missing index of a hint. */

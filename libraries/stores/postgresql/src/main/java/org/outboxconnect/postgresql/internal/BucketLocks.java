@@ -11,8 +11,7 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
 
 /**
- * A session's advisory locks: one per bucket, a shared one that lists the embedded relays, and a
- * shared one for its destination.
+ * The advisory locks of a polling relay's database session. The session holds an exclusive lock for each bucket that it owns. Embedded relays that divide the buckets also hold one shared lock, through which they count each other. Another shared lock declares the relay's <i>destination</i>, a digest of the topics and the Kafka cluster to which it sends.
  */
 final class BucketLocks {
 
@@ -83,8 +82,7 @@ final class BucketLocks {
 
   /**
    * Returns the destinations that other sessions have declared, each with a relay's name. It also
-   * detects a transaction pooler, because the owner of all buckets never calls {@link #share},
-   * which would.
+   * detects a transaction pooler, as {@link #share} does, because a relay that takes all buckets never calls that method.
    */
   Map<Integer, String> destinations() throws SQLException {
     record Lock(int destination, String instance, boolean isOwn) {}

@@ -4,7 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** How a host of the polling engine reaches the server. Its {@code toString} has no secrets. */
+/** How a polling relay, in a Connect task or embedded, reaches the PostgreSQL server. Its {@code toString} has no secrets. */
 public interface Endpoint extends Connections {
 
   /** The name of a relay's main session starts with this. */

@@ -57,7 +57,7 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
       current = current.isClosed() ? poolOf(dataSource).orElse(current) : current;
       pool = current;
     } catch (RuntimeException noNewPool) {
-      // The application reports that, and the old login may still work.
+      // Keep the old login, which may still work. The application itself reports that it cannot create a new pool.
     }
     return new UrlEndpoint.Login(
         current.getJdbcUrl(),

@@ -64,7 +64,7 @@ final class Horizon {
       statement.getMoreResults();
       Set<String> now =
           new HashSet<>(Queries.map(statement.getResultSet(), row -> row.getString(1)));
-      // While a transaction is being prepared, its locks pass from its process to no process.
+      // While a transaction is being prepared, its locks move from its process to no process, and get another virtualtransaction. It would then seem to have ended, so the position does not advance while a prepared transaction holds the lock.
       boolean prepared = now.stream().anyMatch(writer -> writer.startsWith(PREPARED));
       if (now.isEmpty()) {
         position = last;

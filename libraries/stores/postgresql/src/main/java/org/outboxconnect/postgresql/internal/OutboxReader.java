@@ -22,8 +22,7 @@ final class OutboxReader {
 
   /**
    * Reads a batch of rows. It renders each payload as text once, and measures it in the query, so
-   * that a batch of large payloads ends early. The condition on {@code wal} makes PostgreSQL read
-   * the LSN after the snapshot and before the scan, which can itself write WAL by pruning a page.
+   * that a batch of large payloads ends early. The condition on {@code wal} makes PostgreSQL read the LSN after it has taken the snapshot, and before it scans the table. The LSN has to be read before the scan because the scan can itself write WAL, by pruning a page.
    */
   private static final String ROWS =
       """

@@ -17,7 +17,7 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  */
 record OutboxTable(long oid, String name, @Nullable String sequence, String parked) {
 
-  // pg_get_serial_sequence fails on a missing column, which is for TableCheck to report.
+  // The query calls pg_get_serial_sequence only if the column position exists. The function would fail on a missing column, and TableCheck should report that problem instead.
   private static final String FIND =
       """
       SELECT class.oid::bigint, format('%I.%I', home.nspname, class.relname),
@@ -31,8 +31,7 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Returns a row if our own schema holds the only installation, and the role may use it. Beside
-   * another installation, its outbox could be another service's. Without the privilege on that
+   * Returns a row if our own schema, {@code outbox_connect}, holds the only installation, and the role may use it. If the database has another installation too, the outbox in our schema could belong to another service. Without the privilege on that
    * schema, {@code to_regclass} would fail.
    */
   private static final String MAY_USE_OWN_SCHEMA =
@@ -42,8 +41,7 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Finds the configured table; empty if there is none. An adopted table stands for the outbox that
-   * it feeds. The default name also finds the outbox in our own schema, if that is the only
+   * Finds the configured table; empty if there is none. If that is an application's own table whose trigger {@code outbox_forward} forwards its rows to an outbox, the result is that outbox. The default name also finds the outbox in our own schema, if that is the only
    * installation.
    */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {

@@ -71,8 +71,7 @@ final class ParkedTable {
         connection,
         save,
         parked.event().id(),
-        // These are null only in an outbox without our constraints, where the event's own row shows
-        // that too.
+        // Store a missing aggregate type or ID as the text "null". They can be missing only in an outbox without our constraints, and the event's own row still shows that they are null.
         String.valueOf(parked.event().aggregateType()),
         String.valueOf(parked.event().aggregateId()),
         reason,
@@ -89,8 +88,7 @@ final class ParkedTable {
   }
 
   /**
-   * Whether an operator has removed the rows of some of these aggregates. It reports the same ones
-   * only once in a row, because the relay keeps holding an event that is in flight.
+   * Whether an operator has removed the rows of some of these aggregates. If consecutive calls find the same aggregates, only the first returns true. They can find the same aggregates because the relay keeps blocking an aggregate while its event is in flight, even if the event's row is gone.
    */
   boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
     String before = lastResolved;

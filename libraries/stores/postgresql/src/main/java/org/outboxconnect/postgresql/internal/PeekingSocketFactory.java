@@ -11,7 +11,7 @@ import javax.net.SocketFactory;
 
 /**
  * Creates sockets that answer the driver's peek at once, and on which a thread can then wait.
- * pgjdbc peeks with a read that times out after one millisecond, which would delay every
+ * A <i>peek</i> is the driver's check whether the server has sent anything. pgjdbc peeks with a read that times out after one millisecond, which would delay every
  * notification and every batch. See
  * docs/development/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
  */

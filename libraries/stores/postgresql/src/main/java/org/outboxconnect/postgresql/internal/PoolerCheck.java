@@ -38,7 +38,7 @@ final class PoolerCheck {
 
   /**
    * Whether the connection goes through a pooler. Poolers and some proxies announce their own
-   * process ID, so a mismatch only leads to further checks.
+   * process ID instead of the backend's. If the announced ID differs from {@code pg_backend_pid()}, that therefore does not prove a pooler, and only leads to further checks.
    */
   static boolean isPooled(Connection connection, Endpoint endpoint, StoreSettings settings)
       throws SQLException {

@@ -41,8 +41,7 @@ public final class PostgresSession implements StoreSession {
 
   /**
    * Forces a synchronous commit without changing any data. A commit waits for the disk and for
-   * synchronous standbys only if its transaction wrote WAL. A write that is rolled back to a
-   * savepoint counts, and logical decoding discards it.
+   * synchronous standbys only if its transaction wrote WAL. So this statement makes a write and rolls it back to a savepoint. That still counts as having written WAL, and logical decoding discards the write.
    */
   private static final String FLUSH = "BEGIN; SAVEPOINT flush; %s; ROLLBACK TO flush; COMMIT";
 
@@ -61,7 +60,7 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * While events are held back, only one in this many checks rewinds the scan, because reading from
+   * While events are held back, only one in this many periodic table checks restarts reading at the first position, because reading from
    * the first position passes over all of those events.
    */
   private static final int CHECKS_PER_REWIND = 60;
@@ -158,8 +157,7 @@ public final class PostgresSession implements StoreSession {
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
-          // Events that were corrected to another aggregate no longer wait, and this read may have
-          // begun after the first of them.
+          // Discard the batch and read again from the start if an operator has resolved parked events, for example by correcting their aggregate. The corrected events are free to be sent, but this read may have begun at a position after the first of them.
           if (batch.isPresent()
               && !batch.get().rows().isEmpty()
               && parked.hasNewlyResolved(query.waiting().keySet())) {
@@ -284,7 +282,7 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public boolean awaitCommit(long maxMillis) throws StoreException {
-    // A timeout of 0 would wait forever, and that of a peek would not wait at all.
+    // Wait for longer than PEEK_MILLIS. A timeout of 0 would wait forever, and with a timeout of exactly PEEK_MILLIS, the socket would not wait at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, maxMillis);
     return notified.getAndSet(false)
         || call(() -> connection.unwrap(PGConnection.class).getNotifications(millis).length > 0);

@@ -33,7 +33,7 @@ public final class PostgresStore implements OutboxStore {
   /**
    * Creates the store without connecting.
    *
-   * @param carriesBytes whether the host can send binary payloads and tombstones
+   * @param carriesBytes whether the connector or the embedded relay can send binary payloads and tombstones
    */
   public PostgresStore(
       Endpoint endpoint,

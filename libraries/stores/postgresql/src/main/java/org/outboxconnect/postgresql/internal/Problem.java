@@ -48,7 +48,7 @@ public record Problem(String key, String text) {
   }
 
   /**
-   * Converts a failure into the engine's exception. The driver's exception is not attached, because
+   * Converts a failure into a {@link StoreException}. The driver's exception is not attached, because
    * it may quote a row.
    */
   static StoreException failureOf(SQLException failure) {

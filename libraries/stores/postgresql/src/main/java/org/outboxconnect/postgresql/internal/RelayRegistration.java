@@ -89,8 +89,7 @@ final class RelayRegistration {
   /** Registers the relay, and returns the warnings. */
   static List<String> register(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {
-    // A single property starts an embedded relay, and that must not suffice to take an outbox away
-    // from CDC.
+    // An embedded relay refuses an outbox that CDC relays. Setting a single property starts an embedded relay, and that must not be enough to take an outbox away from CDC.
     boolean isEmbedded = store.endpoint.instance() != null;
     List<String> homes = Jdbc.texts(connection, HOMES, "outbox_polling_register", table.oid());
     List<String> warnings = new ArrayList<>();

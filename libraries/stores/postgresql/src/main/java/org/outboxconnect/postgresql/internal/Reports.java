@@ -81,7 +81,7 @@ public final class Reports extends PendingErrors {
     try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
-      // Empty for the released schema, which has nowhere to report to.
+      // The list is empty for an older schema that lacks outbox_relay_report. Nothing is reported then.
       List<String> homes = Jdbc.texts(connection, HOMES, outbox);
       connection.setAutoCommit(false);
       for (Map.Entry<String, Counts> entry : byTable.entrySet()) {
