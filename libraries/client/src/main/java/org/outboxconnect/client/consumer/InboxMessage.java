@@ -16,11 +16,10 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A record of the topic. Immutable. If the record refers to a stored payload, the handler gets that
+ * A record of the topic. Immutable. If the record refers to a payload in a payload store, such as S3, the handler gets that
  * payload and its content type.
  *
- * @param id the event's id, from header {@code id}, or {@code eventId} where that is missing;
- *     without either, it is derived from the position
+ * @param id the event's id, from the header {@code id}, or from the header {@code eventId} if {@code id} is missing. Without either header, the ID is derived from the position
  * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is
  *     {@code 0x} and its hexadecimal digits; see {@link #keyBytes}
  * @param value the record's value as text, null for a tombstone; see also {@link #ofBytes}
@@ -37,10 +36,7 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * The entry of the field {@code headers} that marks a value that is not UTF-8. Such a value is
-   * held with one character per byte, because another record component would break the record
-   * patterns of existing programs. The accessors hide both the encoding and the marker. No record
-   * has this header: its name is not valid Unicode.
+   * The name of a marker entry in the field {@code headers}, which says that the value is not UTF-8. Such a value is held in the string {@code value}, with one character per byte. A separate record component for the bytes is not an option, because it would break the record patterns of existing programs. The accessors hide both the encoding and the marker. No Kafka record can have a header with this name, because the name is not valid Unicode.
    */
   private static final String BINARY = "\uD800binary";
 
@@ -109,8 +105,7 @@ public record InboxMessage(
   }
 
   /**
-   * Applies a Kafka deserializer to the topic, headers and value. It does not get headers that are
-   * not UTF-8. As in Kafka's consumer, a tombstone is null and is not passed to it.
+   * Applies a Kafka deserializer to the topic, headers and value. The deserializer does not get headers that are not UTF-8. As in Kafka's consumer, a tombstone results in null and is not passed to the deserializer.
    */
   public <T> @Nullable T value(Deserializer<T> deserializer) {
     byte[] bytes = bytes();

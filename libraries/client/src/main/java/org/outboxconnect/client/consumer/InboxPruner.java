@@ -26,12 +26,11 @@ import org.outboxconnect.client.internal.InboxSchema;
  *
  * <p>Kafka deletes whole segments, so a record can be read for up to {@code retention.ms} + {@code
  * segment.ms} + {@code message.timestamp.after.max.ms} + {@code log.retention.check.interval.ms}
- * after its append. If {@code keep} is at least that sum plus the margin, pruning is safe wherever
- * the offsets are. Otherwise, for example with compaction, the group's offsets decide; see {@link
+ * after its append. If {@code keep}, the time for which inbox rows are kept, is at least that sum plus a safety margin, pruning is safe regardless of the consumer group's offsets. If records can live longer, for example with compaction, the group's offsets decide whether pruning is safe; see {@link
  * PruneReason.Kind}.
  *
  * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make it longer
- * than a relay may be down. The cutoff is fixed at the check, so a long run deletes nothing that
+ * than a relay may be down. The cutoff, which is the time before which rows are deleted, is fixed when the check runs, so a long run deletes nothing that
  * the check did not cover.
  *
  * <p>The whole table is pruned, so every consumer with rows in it must be named. Several threads
@@ -76,7 +75,7 @@ public final class InboxPruner {
   }
 
   /**
-   * Checks whether pruning is safe now, without deleting. If Kafka does not answer, it is not.
+   * Checks whether pruning is safe now, without deleting. If Kafka does not answer, pruning counts as unsafe.
    *
    * @throws SQLException if the database cannot be queried
    */
@@ -132,7 +131,7 @@ public final class InboxPruner {
     return new PruneReport(check, deleted, batches, false);
   }
 
-  /** Stops running calls after their batch and later ones at once. Does not block. */
+  /** Makes running calls of {@link #prune} stop after their current batch, and later calls stop before their first batch. This method does not block. */
   public void stop() {
     stopped.request();
   }

@@ -46,8 +46,7 @@ public record InboxSource(
    * Creates a source from the settings of its Kafka consumer.
    *
    * @param consumer its name in the inbox
-   * @param settings {@code group.id}, and {@code auto.offset.reset}: {@code earliest} if it is
-   *     missing, which is the strictest; others are ignored
+   * @param settings the consumer's settings, of which only {@code group.id} and {@code auto.offset.reset} are read. If the latter is missing, {@code earliest} is assumed, which leads to the strictest check
    * @param topics all topics that it reads
    * @throws IllegalArgumentException like the constructor
    */

@@ -26,8 +26,7 @@ public final class InboxTracing {
   }
 
   /**
-   * The default: uses {@code GlobalOpenTelemetry} once it is set, if the API is on the class path.
-   * Otherwise it uses the Java agent, if that runs.
+   * Returns the default tracing. It uses {@code GlobalOpenTelemetry} if OpenTelemetry's API is on the class path and the global instance has been set. In all other cases it uses OpenTelemetry's Java agent, if that agent is running.
    */
   public static InboxTracing global() {
     JavaAgent agent = JavaAgent.running().orElse(null);

@@ -20,8 +20,7 @@ public interface MessageHandler {
    * @param connection in a transaction that also records the message in the inbox; do not keep it
    * @param message a message that had not been applied
    * @throws Exception if the message can't be applied; the transaction is rolled back, and what
-   *     follows depends on the attempts that are left. An SQL error that is swallowed counts as one
-   *     that was thrown
+   *     follows depends on the attempts that are left. If the handler catches an SQL error and returns normally, that counts as if it had thrown the error
    */
   void handle(Connection connection, InboxMessage message) throws Exception;
 }

@@ -9,7 +9,7 @@ import org.outboxconnect.contract.internal.Hinted;
  *
  * @param kind what it is about
  * @param consumer name in the inbox
- * @param topic its topic; empty if it isn't about one
+ * @param topic the affected topic; empty if the reason is not about a topic
  * @param problem what was expected and what was found
  * @param hint what to do; may be empty
  */
@@ -19,7 +19,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
   public enum Kind {
 
     /**
-     * The topic retains records for longer than {@code keep}, so resetting the group's offsets
+     * The topic retains records for longer than {@code keep}, the time for which the pruner keeps inbox rows. So resetting the group's offsets
      * would redeliver pruned messages. Raise {@code keep}, or call {@link
      * InboxPruner.Builder#acceptOffsetsSetBack()}.
      */
@@ -35,17 +35,17 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     /** The group has no offsets and would read every record. Start the consumer first. */
     NO_OFFSETS,
 
-    /** The group's {@code by_duration} is longer than {@code keep} allows. */
+    /** The group has {@code auto.offset.reset=by_duration}, with a duration that is longer than {@code keep} allows. If it lost its offsets, it could read pruned messages again. */
     RESET_REACHES_BACK,
 
     /**
      * Uncommitted records are older than {@code keep} allows, and may have been handled before a
-     * crash. A transaction marker at the end of a topic counts as one. Let the consumer catch up.
+     * crash. A transaction marker at the end of a topic counts as an uncommitted record. Let the consumer catch up.
      */
     GROUP_BEHIND,
 
     /**
-     * A record with a future timestamp is retained until then. Set {@code
+     * The topic accepts timestamps that are arbitrarily far in the future, and Kafka retains a record at least until its timestamp. Set {@code
      * message.timestamp.after.max.ms} on the topic.
      */
     TIMESTAMPS_UNBOUNDED,

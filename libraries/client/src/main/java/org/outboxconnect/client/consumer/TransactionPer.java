@@ -1,8 +1,7 @@
 package org.outboxconnect.client.consumer;
 
 /**
- * How much an {@link InboxConsumer} applies in one transaction. If none is chosen, a transaction
- * has as many records as a record handler applies in about 100 ms.
+ * How much an {@link InboxConsumer} applies in one transaction. If the application chooses neither value, and its handler takes one record per call, a transaction has as many records as that handler applies in about 100 ms.
  */
 public enum TransactionPer {
 

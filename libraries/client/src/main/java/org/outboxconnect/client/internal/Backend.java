@@ -12,7 +12,7 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 
-/** A connection, and what differs between PostgreSQL and the other SQL databases behind it. */
+/** Wraps a connection, and provides the operations that differ between PostgreSQL and the other SQL databases. */
 public sealed interface Backend permits PostgresBackend, StandardBackend {
 
   /**
@@ -46,7 +46,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
                     .orElseGet(() -> new PostgresBackend(connection))));
   }
 
-  /** Whether an error aborts the whole transaction. Otherwise the client has to roll it back. */
+  /** Whether an error aborts the whole transaction. If it does not, the client has to roll the transaction back itself. */
   boolean abortsTransactions();
 
   /**
@@ -58,7 +58,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** Makes the commit wait for its flush, because a Kafka offset is committed after it. */
   void requireDurableCommit() throws SQLException;
 
-  /** Looks for a defect of table {@code inbox}, on a database where its inserts cannot do that. */
+  /** Looks for a defect in the definition of table {@code inbox}, such as a missing primary key. Only PostgreSQL is checked; the result is empty for other databases. */
   Optional<InboxDefect> findDefect(InboxSchema schema) throws SQLException;
 
   /** Deletes the inbox row of a message. */
@@ -77,7 +77,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** How many messages one call deleted, and where the next call continues. */
   record Pruned(int deleted, OffsetDateTime reached) {}
 
-  /** Marks the delivered rows of an outbox, unless its relay does. */
+  /** Marks the delivered rows of an outbox as published, unless its relay marks them itself. */
   long markPublished(String quotedTable) throws SQLException;
 
   /** Deletes the expired rows of an outbox. */

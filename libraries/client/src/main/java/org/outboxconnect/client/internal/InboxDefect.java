@@ -30,8 +30,7 @@ public enum InboxDefect {
       "run ALTER TABLE … SET LOGGED, or drop the temporary table");
 
   /**
-   * Returns the name of the table's defect, or NULL. It locks no partition. A unique index on added
-   * columns only, such as a surrogate key, is accepted. {@code OFFSET 0} keeps each lookup an index
+   * Returns the name of the table's defect, or NULL. It locks no partition. A unique index is accepted if it covers only columns that the application has added, such as a surrogate key. {@code OFFSET 0} keeps each lookup an index
    * scan.
    */
   static final String QUERY =

@@ -12,7 +12,7 @@ import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
  * The identities of Kafka records within their topic. Inboxes store them, so they must never
- * change. They begin with a time where there is one, because a partitioned inbox is divided by it.
+ * change. An identity is a UUID that begins with a timestamp if one is available, because a partitioned inbox table is partitioned by that timestamp.
  */
 public final class RecordIds {
   private static final int UUID_LENGTH = 36;

@@ -10,7 +10,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
- * The application's Kafka settings, with safe defaults. Those that break a guarantee are rejected.
+ * The application's Kafka settings, with safe defaults. Settings that would break a guarantee are rejected.
  */
 public final class KafkaSettings {
 
@@ -118,8 +118,7 @@ public final class KafkaSettings {
   public Map<String, Object> producer() {
     Map<String, Object> producer = new HashMap<>();
     producer.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_REQUEST_BYTES);
-    // Brokers limit a batch's compressed size, and the record may have fit only because it was
-    // compressed.
+    // Compress dead letters. Brokers limit a batch's compressed size, so the original record may have fit into its topic only because it was compressed.
     producer.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
     given.forEach(
         (key, value) -> {

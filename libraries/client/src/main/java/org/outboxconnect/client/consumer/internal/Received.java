@@ -30,9 +30,7 @@ public sealed interface Received {
   }
 
   /**
-   * The other ID under which the record can have a row in {@code inbox_parked}: the one that it has
-   * with the default settings. Earlier versions dead-lettered a key or value that is not text
-   * without its ID.
+   * Returns a second ID under which the record can have a row in {@code inbox_parked}, if it was dead-lettered with other settings or by an earlier release. This is usually the ID that the record has with the default settings. Null matches a row without an ID, which earlier releases wrote for a record whose key or value is not text.
    */
   default @Nullable UUID formerMessageId() {
     return null;
@@ -41,8 +39,8 @@ public sealed interface Received {
   /**
    * A record that a handler can process.
    *
-   * @param inboxId the message's identity, unless it is replayed for this consumer
-   * @param truncatedId the identity that earlier releases gave it, if that has lost digits
+   * @param inboxId the ID that the inbox records. It is the message's identity, except that a replay addressed to this consumer gets a derived ID, so that the event is applied once more
+   * @param truncatedId the identity that earlier releases gave the record, if they dropped digits when they parsed its ID as a UUID; null for all other records
    */
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,

@@ -1,7 +1,7 @@
 package org.outboxconnect.client.consumer.internal;
 
 /**
- * Rolls back a transaction that has found an earlier commit missing. The database was restored or
+ * Thrown to roll back a transaction that finds that the changes of an earlier, committed transaction are missing. This means that the database was restored or
  * has failed over, and the next batch determines where to resume.
  */
 public final class Restored extends Stopped {

@@ -13,7 +13,7 @@ import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.contract.internal.Hex;
 
 /**
- * Replaces references with the payloads that they refer to.
+ * Fetches payloads that the writer has put in a {@link PayloadStore}, such as S3. The record of such an event contains only a reference, which this class replaces with the payload.
  *
  * @param maxBytes the limit of one payload, and of all that one transaction fetches
  */
@@ -115,8 +115,7 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
     private static final long serialVersionUID = 1L;
 
     /**
-     * What the store threw. It is not the cause, so that a store's SQL error is not mistaken for
-     * the inbox's.
+     * What the store threw. It is kept in this field instead of being set as the exception's cause, so that an SQL error of the payload store is not mistaken for an error of the inbox's database.
      */
     private final Exception failure;
 

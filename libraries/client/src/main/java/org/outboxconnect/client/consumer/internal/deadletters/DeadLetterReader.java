@@ -22,7 +22,7 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** Reads the dead-letter topic without a group, up to its end offsets at the start. */
+/** Reads the dead-letter topic without a consumer group, up to the end offsets that it had when the reading began. */
 public final class DeadLetterReader {
 
   private static final Duration POLL = Duration.ofMillis(200);

@@ -110,7 +110,7 @@ public final class DeadLetterTopic implements AutoCloseable {
     add(headers, "topic", raw.topic());
     add(headers, "partition", Integer.toString(raw.partition()));
     add(headers, "offset", Long.toString(raw.offset()));
-    if (RecordIds.eventId(raw.headers()) == null) { // it can be part of the record's identity
+    if (RecordIds.eventId(raw.headers()) == null) { // the timestamp can be part of its identity
       add(headers, "timestamp", Long.toString(raw.timestamp()));
     }
     add(headers, "attempts", Integer.toString(letter.attempts()));

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * the metadata when an operator resets an offset.
  *
  * @param topic the topic that the offset belongs to; null until the brokers have reported it
- * @param checkpoint a value that {@code inbox_progress.finished_to} has durably reached, or 0
+ * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably reached, or 0. If the column is later found to be lower, the database has lost transactions
  */
 record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
 

@@ -34,8 +34,7 @@ public final class ConsumerRun {
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
 
-  // How often to look for the dead-letter topic. A broker can learn of a topic after its creation
-  // has been confirmed.
+  // How many times to look for the dead-letter topic before it counts as missing. One look is not enough, because a broker may learn of a new topic only after its creation has been confirmed.
   private static final int NEW_TOPIC_CHECKS = 20;
   private static final Duration NEW_TOPIC_INTERVAL = Duration.ofMillis(250);
   private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
@@ -110,7 +109,7 @@ public final class ConsumerRun {
       try {
         loop.shutDown();
       } catch (RuntimeException e) {
-        if (!e.equals(failure)) { // Kafka throws one instance for all errors of a kind
+        if (!e.equals(failure)) { // Kafka reuses exceptions, and one cannot suppress itself
           failure.addSuppressed(e);
         }
       }
@@ -189,7 +188,7 @@ public final class ConsumerRun {
     }
   }
 
-  /** Asks to stop, and waits for that unless the consumer itself calls it. */
+  /** Asks the consumer to stop, and waits until it has stopped. It does not wait if it is called on one of the consumer's own threads. */
   public void close() {
     closing.request();
     Thread polling = poller.get();

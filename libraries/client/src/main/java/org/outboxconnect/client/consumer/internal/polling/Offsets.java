@@ -141,7 +141,7 @@ final class Offsets {
 
   /**
    * Discards the bookmarks of newly assigned partitions, so that they are read again. They can be
-   * stale, because the consumer protocol still lists a partition briefly after revoking it.
+   * stale, because with {@code group.protocol=consumer}, Kafka still lists a partition as assigned for a short time after revoking it.
    */
   void assigned(Collection<TopicPartition> partitions) {
     bookmarks.keySet().removeAll(partitions);

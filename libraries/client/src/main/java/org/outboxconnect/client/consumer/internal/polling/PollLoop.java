@@ -28,8 +28,7 @@ import org.outboxconnect.client.consumer.internal.processing.Worker;
 import org.outboxconnect.client.internal.TestResets;
 
 /**
- * Keeps polling while the worker is busy, so that a slow handler does not cause a rebalance. All
- * partitions are paused while a batch is in flight. Not thread-safe.
+ * Polls Kafka, and hands the records of each poll as a {@link Batch} to the {@link Worker}, which processes them on another thread. The loop keeps polling while the worker is busy, so that a slow handler does not cause a rebalance. All partitions are paused while the worker has a batch. Not thread-safe.
  */
 final class PollLoop implements ConsumerRebalanceListener {
 
@@ -91,7 +90,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     try {
       return ofAssigned(consumer.poll(timeout));
     } catch (RetriableException | UnknownMemberIdException | StaleMemberEpochException e) {
-      // The last two mean that the group removed this member. The next poll rejoins.
+      // The last two exceptions mean that the group removed this member. The next poll rejoins.
       LOG.log(Level.WARNING, "Polling failed, retrying: {0}", Failures.describe(e));
       closing.pause(settings.backoff().first());
       return ConsumerRecords.empty();
@@ -99,9 +98,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Returns the records unless some belong to a partition that was lost. Under the consumer
-   * protocol, Kafka 4.2 can return those in the poll that has reported the loss. They would be
-   * applied before the earlier records that the worker has just dropped.
+   * Returns the records, or none of them if some belong to a partition that this consumer has lost. With {@code group.protocol=consumer}, Kafka 4.2 can return such records from the same poll that reports the loss. If they were passed on, they would be applied before the earlier records that the worker has just dropped.
    */
   private ConsumerRecords<byte[], byte[]> ofAssigned(ConsumerRecords<byte[], byte[]> records) {
     if (assigned.containsAll(records.partitions())) {
@@ -112,8 +109,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Starts a batch with the polled records. If there are none, it starts an empty batch after an
-   * assignment, periodically and at the worker's request, which checks the database.
+   * Starts a batch with the polled records. If there are no records, it may start an empty batch, in which the worker checks the database. It does so after an assignment, periodically, and at the worker's request.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
     if (!verifyPositions(records)) {
@@ -132,8 +128,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Tells the worker where the logs of the polled partitions end. With parallel keys, a partition
-   * can stay paused for a whole outage, so the brokers are asked from time to time.
+   * Tells the worker where the logs of the polled partitions end. The worker uses this to know which records were delayed by an outage of a service that the handler calls. When keys are processed in parallel, a partition can stay paused for the whole outage, and polls then tell nothing about it. So this method also asks the brokers from time to time.
    */
   private void noteLogEnds(Map<TopicPartition, Long> positions) {
     ifAssigned(
@@ -213,8 +208,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Runs the action for each partition, and skips those that are no longer assigned. Under the
-   * consumer protocol a partition can be revoked at any time, not only during a poll.
+   * Runs the action for each partition, and skips those that are no longer assigned. With {@code group.protocol=consumer}, a partition can be revoked at any time, not only during a poll.
    */
   private static void ifAssigned(
       Collection<TopicPartition> partitions, java.util.function.Consumer<TopicPartition> action) {
@@ -305,13 +299,13 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     if (!isShutDown) {
-      // The rest of the grace period is for recording where the partitions stand.
+      // Wait for running handlers for four fifths of the grace period. The rest is needed to record the progress of the partitions.
       Duration patience = settings.kafka().handlerGracePeriod().multipliedBy(4).dividedBy(5);
       worker.handOver(partitions, patience).ifPresent(open::add);
     }
     if (!open.isEmpty()) {
       worker.stop();
-      // Batches end in their order, so the last one stands for both.
+      // Batches end in the order in which they started, so it is enough to wait for the last one.
       if (!open.get(open.size() - 1).awaitEnd(settings.kafka().handlerGracePeriod())
           || worker.busyPartitions().stream().anyMatch(partitions::contains)) {
         LOG.log(
@@ -347,7 +341,8 @@ final class PollLoop implements ConsumerRebalanceListener {
     assigned.removeAll(partitions);
     offsets.revoked(partitions);
     if (inFlight != null) {
-      inFlight.revoke(partitions); // first, or the batch could give the worker new records of them
+      // This must precede worker.forget. In the other order, the batch could give the worker new records of these partitions after it has forgotten them.
+      inFlight.revoke(partitions);
     }
     worker.forget(partitions);
   }
@@ -360,7 +355,7 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     Set<TopicPartition> all = new HashSet<>(assigned);
-    all.addAll(worker.busyPartitions()); // a call can outlast its partition's assignment
+    all.addAll(worker.busyPartitions()); // a handler may still run for a lost partition
     worker.handOver(all, UNTIL_CANCELLED).ifPresent(open::add);
     if (!open.isEmpty()) {
       worker.stop();

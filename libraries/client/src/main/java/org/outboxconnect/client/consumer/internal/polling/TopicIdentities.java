@@ -30,7 +30,7 @@ final class TopicIdentities implements AutoCloseable {
   private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
   /**
-   * How long to wait for the first answer after an assignment. It is longer, because an offset that
+   * How long to wait for the first answer after an assignment. It is longer than {@link #MAX_WAIT}, because an offset that
    * is used or committed before that answer cannot be verified.
    */
   private static final Duration FIRST_WAIT = Duration.ofSeconds(5);

@@ -24,8 +24,7 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /**
- * The records of one poll and their progress. The worker writes the progress and the polling thread
- * reads it. Nothing is committed for a partition until the worker has reported where it stands.
+ * The records of one poll and their progress. The {@link Worker} writes the progress and the polling thread reads it. No offset is committed for a partition until the worker has reported its progress. A record is <em>settled</em> once it needs no more processing, for example because it was applied or dead-lettered. A partition's <em>checkpoint</em> is an offset that the column {@code inbox_progress.finished_to} is known to have reached. A lower value in that column shows that the database has lost transactions.
  */
 public final class Batch {
 
@@ -53,7 +52,7 @@ public final class Batch {
    */
   public record Commit(long offset, long checkpoint) {}
 
-  /** Creates a batch without records, in which the worker hands partitions over. */
+  /** Creates a batch without records, in which the worker reports the final progress of partitions that the consumer gives up. */
   static Batch empty() {
     return new Batch(ConsumerRecords.empty(), Map.of(), Map.of(), Set.of());
   }
@@ -131,9 +130,7 @@ public final class Batch {
   }
 
   /**
-   * Lets the handler run, once the commit of the previous offsets has succeeded or failed. If a
-   * handler crashed the process earlier, the next process would begin with the previous batch and
-   * overwrite the in-flight mark of this one.
+   * Lets the handler run. The polling thread calls this once the commit of the previous batch's offsets has succeeded or failed. If the handler ran before that commit and crashed the process, the next process would begin with the previous batch. It would then overwrite the mark in {@code inbox_progress} that shows that this batch was being processed during the crash.
    */
   public void release() {
     released.complete(true);

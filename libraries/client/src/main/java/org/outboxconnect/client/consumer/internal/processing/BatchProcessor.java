@@ -22,7 +22,7 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
 import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.Applied;
 
-/** Processes the records of a poll together, or individually after a failure or a crash. */
+/** Processes the records of a poll together, or individually after a failure or a crash. Before the handler runs, the records are marked as <em>in flight</em> in {@code inbox_progress}. A mark that is still there at the next start shows which records were being processed during a crash. */
 final class BatchProcessor implements Processor {
 
   /** How long an open transaction waits for the offset commit of the previous batch. */
@@ -85,7 +85,7 @@ final class BatchProcessor implements Processor {
     if (begun.hasDeadLetters()) {
       begun.batch().awaitRelease();
       Set<TopicPartition> active = ends(records).keySet();
-      topic.send( // a row does not prove that the topic has the record
+      topic.send( // resend: a row in inbox_parked does not prove that the topic has the record
           begun.parked().redelivered().stream()
               .filter(letter -> active.contains(letter.record().partition()))
               .toList(),
@@ -121,7 +121,7 @@ final class BatchProcessor implements Processor {
     }
   }
 
-  /** The records that are not settled, and whose partition does not wait for a retry. */
+  /** The records that still have to be applied or dead-lettered, and whose partition does not wait for a retry. */
   private List<Received> remaining(Begun begun, List<Received> records) {
     return records.stream()
         .filter(record -> !begun.batch().isSettled(record) && !pauses.has(record.partition()))
@@ -254,7 +254,7 @@ final class BatchProcessor implements Processor {
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
-    // With a transaction per record, being the last one of a batch says nothing about a crash.
+    // A crash is blamed on a record if the in-flight mark covered only that record. This does not apply with a transaction per record, where the mark always shrinks to the last record of the batch.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
             && begun.previous().stream().anyMatch(row -> row.isOnly(record));

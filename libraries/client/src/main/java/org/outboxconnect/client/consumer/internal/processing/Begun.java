@@ -23,9 +23,9 @@ import org.outboxconnect.client.internal.TestResets;
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
-   * Checks the database, marks the ranges as in flight, and looks up the records' dead letters.
+   * Checks the database, marks the offset ranges in {@code inbox_progress} as being processed, and looks up the records' dead letters.
    *
-   * @throws Restored if the database has lost transactions; the batch then has the rewinds
+   * @throws Restored if the database has lost transactions; the batch then lists the partitions that must be read again
    */
   static Begun begin(
       Settings settings,
@@ -41,7 +41,8 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
             ? tables.parked().find(records, batch.ranges())
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
-    if (records.isEmpty() || begun.hasDeadLetters()) { // otherwise the first insert checks it
+    // Look for a defect of the inbox table. For other batches, the first insert into the inbox does this check.
+    if (records.isEmpty() || begun.hasDeadLetters()) {
       Optional<InboxDefect> defect = Backend.of(tables.connection()).findDefect(settings.schema());
       if (defect.isPresent()) {
         throw new InboxConsumerException(
@@ -53,13 +54,13 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     return begun;
   }
 
-  /** Rolls back and requests a rewind if the database is behind what it has committed. */
+  /** Rolls back and asks for a partition to be read again if its row in {@code inbox_progress} is below its checkpoint. The checkpoint is an offset that the row is known to have reached, so a lower value means that the database has lost transactions. */
   private static void requireCheckpoints(
       Settings settings, Tables tables, Batch batch, List<Progress> previous) throws SQLException {
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A mirror can rename a topic, and the database then has the checkpoint under the old name.
+      // A topic that is mirrored from another Kafka cluster can have a new name, and the database then has the checkpoint under the old name.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null

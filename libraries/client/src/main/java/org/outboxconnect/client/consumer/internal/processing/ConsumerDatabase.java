@@ -59,11 +59,11 @@ final class ConsumerDatabase {
   /** What a transaction does. */
   enum Purpose {
     BOOKKEEPING,
-    /** Bookkeeping in the database that a context has selected, which may have been removed. */
+    /** Bookkeeping in a tenant's database, which the application's {@code MessageContext} has selected. That database may have been removed. */
     TENANT_BOOKKEEPING,
-    /** It calls the handler, and is retried as it is after a conflict. */
+    /** It calls the handler. After a deadlock or serialization failure, it is retried unchanged. */
     HANDLER,
-    /** It calls the handler for several records, which are separated after a conflict. */
+    /** It calls the handler for several records. After a deadlock or serialization failure, each record gets its own transaction. */
     DIVISIBLE_HANDLER
   }
 
@@ -263,7 +263,7 @@ final class ConsumerDatabase {
     }
   }
 
-  /** A pool reports its timeout with this exception, although an outage can cause that too. */
+  /** Returns a hint that the connection pool may be too small, or an empty string. A pool reports its timeout with {@link SQLTransientConnectionException}. The hint is only a guess, because a database outage can cause that exception too. */
   private String poolHint(Throwable failure) {
     boolean mayBePool =
         Causes.of(failure, SQLTransientConnectionException.class).findAny().isPresent();

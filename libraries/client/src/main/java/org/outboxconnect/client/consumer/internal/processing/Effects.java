@@ -66,8 +66,7 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Returns the IDs to record in the inbox. A replay for this consumer also records the event's own
-   * ID, because the original may never have arrived.
+   * Returns the IDs to record in the inbox. A record that an operator has replayed for this consumer has a derived inbox ID, so that it is applied once more. For such a record, the event's own ID is recorded too, because the original record may never have arrived.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
@@ -80,7 +79,7 @@ record Effects(Settings settings, Settings.Handler handler) {
     return ids;
   }
 
-  /** Omits the records that an earlier release has recorded under a truncated ID. */
+  /** Omits the records that an earlier release has recorded in the inbox under a truncated ID. Such releases dropped digits of some IDs when they parsed them as UUIDs. */
   private List<Received.WithMessage> notAppliedEarlier(
       Connection connection, List<Received.WithMessage> records) throws SQLException {
     List<Received.WithMessage> fresh = new ArrayList<>(records.size());
@@ -110,8 +109,7 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Fetches the stored payloads of these records. It runs after the inbox insert, so that a
-   * duplicate does not need an object that may have expired.
+   * Fetches the stored payloads of these records. It runs after the inbox insert, so that nothing is fetched for a duplicate, whose payload may have expired from the payload store.
    */
   private List<Received.WithMessage> withPayloads(
       Connection connection, List<Received.WithMessage> records) throws HandlerFailure {

@@ -10,14 +10,13 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Handles the failures of records that run before they are the lowest of their partition. Such a
- * failure counts no attempt, and makes no dead letter. Thread-safe.
+ * Handles the failures of records that run <em>ahead</em>, which means while an earlier record of their partition is unfinished. Such a failure does not count as an attempt, and creates no dead letter. That happens only in the record's <em>turn</em>, when all earlier records have finished; see {@link KeyScheduler}. Thread-safe.
  */
 final class FailuresAhead {
 
   private static final Logger LOG = System.getLogger(FailuresAhead.class.getName());
 
-  /** An outage fails thousands of records, so at most one is logged in this time. */
+  /** An outage fails thousands of records, so at most one failure is logged in this interval. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
   private final Settings settings;

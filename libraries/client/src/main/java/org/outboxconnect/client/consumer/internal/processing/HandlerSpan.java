@@ -10,7 +10,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.contract.internal.tracing.AgentSpans;
 
 /**
- * The CONSUMER span in which the handler gets one message, for any tracer.
+ * Describes the CONSUMER span in which the handler gets one message, independently of the tracer that creates the span.
  *
  * @param attributes the span's attributes, each a string or a long
  * @param continuesTrace false if it only links to the writer's trace
@@ -18,8 +18,7 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
   /**
-   * The age from which a span only links to the writer's trace. It is longer than tracing back ends
-   * wait for the rest of a trace before they sample it.
+   * The age of an event from which its span only links to the writer's trace, instead of continuing it. Tracing back ends wait for a limited time for the rest of a trace before they sample it, and this age is above that time.
    */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 

@@ -25,8 +25,7 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
 /**
- * Runs the transactions that call the handler, and decides whose failure each one is. An exception
- * does not show whether a transaction has committed, so the inbox is asked. Not thread-safe.
+ * Runs the transactions that call the handler, and decides whether a failure is caused by the records or affects the whole consumer. An exception does not show whether a transaction has committed, so this class checks whether the inbox has the records' rows. Not thread-safe.
  */
 final class HandlerTransactions {
 
@@ -39,7 +38,7 @@ final class HandlerTransactions {
   /** The records that the handler was given in the last transaction. */
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
-  /** The records of a partly committed batch, until each has failed individually. */
+  /** The records of a batch whose transaction a statement of the handler has committed halfway. An entry stays until its record is run alone, and that run then throws the stored failure instead of calling the handler again. */
   private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
 
   /** The statements of a transaction, which may run several times. */
@@ -70,10 +69,10 @@ final class HandlerTransactions {
   }
 
   /**
-   * Commits the body in the context of the records.
+   * Runs the body in a transaction and commits it, inside the {@code MessageContext} that the application sets for the records, if any.
    *
    * @throws HandlerFailure if the records are the cause, and are not applied
-   * @throws InboxConsumerException if no record could be applied
+   * @throws InboxConsumerException if the failure would affect every record, so that the consumer cannot continue
    */
   <T> T run(List<Received.WithMessage> records, Body<T> body) throws HandlerFailure {
     requireNotPartlyCommitted(records);

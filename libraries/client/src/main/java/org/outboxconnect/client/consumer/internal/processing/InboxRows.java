@@ -10,11 +10,9 @@ import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Checks that the inbox still has the rows of records that were applied ahead. A restore can undo
- * them although no position has moved.
+ * Checks that the inbox still has the rows of records that were applied while earlier records of their partition were unfinished. Such records do not advance {@code inbox_progress}, so that table does not show whether a restore of the database has undone them.
  *
- * <p>It inserts the IDs, and rolls back if one is new. A query would start the handler's snapshot,
- * and at SERIALIZABLE it would conflict with the inserts of the other keys.
+ * <p>The check inserts the IDs, and rolls back if any ID turns out to be new. It does not use a SELECT, because that would fix the transaction's snapshot before the handler runs. At SERIALIZABLE, a SELECT would also conflict with the inserts for other keys, which run in parallel.
  */
 record InboxRows(Settings settings, ConsumerDatabase database) {
 
@@ -32,10 +30,9 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
   }
 
   /**
-   * Checks each row in a transaction of its own, and in its record's context.
+   * Checks each row in a transaction of its own, inside the {@code MessageContext} of its record, which may select a tenant's database.
    *
-   * @throws Restored if one is missing, or its database cannot be used. The record then runs again,
-   *     and a lasting failure counts as its own
+   * @throws Restored if a row is missing, or its database cannot be used. The record then runs again. If the failure persists, it counts as a failed attempt of that record
    */
   @SuppressWarnings("try") // the scope is only closed
   void requireInContexts(List<Pending> records) {

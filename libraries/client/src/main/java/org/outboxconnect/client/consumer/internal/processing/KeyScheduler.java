@@ -27,8 +27,7 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Its transaction
  *       writes only its inbox row. A failure blocks its key, and is not counted. The record can
  *       then be retried ahead, so that it need not wait for the records of other keys.
- *   <li>In a <em>turn</em>, once {@code inbox_progress} has passed all earlier records of its
- *       partition. A turn counts attempts, can make a dead letter, and advances {@code
+ *   <li>In a <em>turn</em>, once {@code inbox_progress} has <em>passed</em> all earlier records of its partition, which means that the partition's offset in that table is beyond them. A turn counts attempts, can make a dead letter, and advances {@code
  *       inbox_progress}. Only one turn runs at a time.
  * </ul>
  *
@@ -39,7 +38,7 @@ final class KeyScheduler<R> {
   /** A partition with this many ready records for each thread needs no more for now. */
   private static final int READY_PER_THREAD = 4;
 
-  /** The part of its share that a partition may use even if the others have used up the limit. */
+  /** The fraction of its share of the {@link Limit} that a partition may use even if the other partitions have used up that limit. */
   private static final double RESERVE = 0.1;
 
   /** How much a consumer reads ahead. Each assigned partition gets an equal share. */
@@ -74,8 +73,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A record that may run now. Its transaction may only commit an effect if the database still has
-   * the checkpoint and the inbox rows of the predecessors; otherwise a restore has undone them.
+   * A record that may run now. Its transaction may commit the handler's changes only if {@code inbox_progress} is still at or beyond the offset {@code checkpoint}, and the inbox still has the rows of the {@code predecessors}, which are earlier records of the same key. If either check fails, a restore of the database has undone earlier work.
    */
   record Task<R>(
       PartitionWindow<R> window, Entry<R> entry, Mode mode, long checkpoint, List<R> predecessors) {
@@ -106,7 +104,7 @@ final class KeyScheduler<R> {
    * @param committable the offset that may be committed
    * @param position the next offset to read
    * @param interruptedTo the end of the offsets that were in flight during a crash, or 0
-   * @param countedTo up to where the next owner has to count attempts before they run, or 0
+   * @param countedTo the offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too; or 0
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -114,7 +112,7 @@ final class KeyScheduler<R> {
   private final int threads;
   private final Limit limit;
 
-  /** The partition that has last started a record comes last, so that all get their share. */
+  /** The records of each open partition. A partition moves to the end of this map when it starts a record, so that all partitions get their share of the threads. */
   private final Map<TopicPartition, PartitionWindow<R>> windows = new LinkedHashMap<>();
 
   private final Set<TopicPartition> draining = new HashSet<>();
@@ -131,8 +129,7 @@ final class KeyScheduler<R> {
   private long lastRetryStartedAt;
 
   /**
-   * Until when new records come before retries. A retry that has failed yields for as long as it
-   * took, so that slow failures cannot use up a thread that healthy keys need.
+   * The time until which new records take priority over retries. After a retry has failed, new records have priority for as long as that retry took, so that slow failures cannot use up a thread that healthy keys need.
    */
   private long retriesYieldUntil = Long.MIN_VALUE;
 
@@ -210,8 +207,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether all partitions together have reached the limit. That happens before each has used its
-   * share if one has read ahead while there were fewer partitions, and is still stuck.
+   * Whether all partitions together have reached the limit. That can happen before every partition has used its share: a partition may have filled a larger share while fewer partitions were assigned, and may still be stuck with those records.
    */
   private boolean isOverdrawn() {
     long records = 0;
@@ -223,7 +219,7 @@ final class KeyScheduler<R> {
     return records >= limit.records || bytes >= limit.bytes;
   }
 
-  /** Call it before the dead letters of a poll are looked up, and {@link #add} afterwards. */
+  /** Prepares for the records of a poll. Call this method before looking up their dead letters in the database, and call {@link #add} afterwards. */
   void beginLookup(int assignedPartitions) {
     assigned = Math.max(1, assignedPartitions);
     windows.values().forEach(PartitionWindow::beginLookup);
@@ -308,8 +304,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Takes the turn for a redrive, if it is free. No record becomes a dead letter meanwhile, or a
-   * busy key would get new ones as fast as the redrive applies the old ones.
+   * Takes the turn for a redrive, if it is free. While the redrive has the turn, no record can become a dead letter. Without this rule, a busy key would get new dead letters as fast as the redrive applies the old ones.
    */
   boolean startRedrive() {
     if (isTurnTaken || running >= threads) {
@@ -395,7 +390,7 @@ final class KeyScheduler<R> {
     }
   }
 
-  /** What {@code inbox_progress} may pass now. Only one such list may be in progress. */
+  /** Returns the finished records that {@code inbox_progress} may pass now. The caller must be done with one such list before it works on the next. */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();
     for (PartitionWindow<R> window : windows.values()) {

@@ -17,7 +17,7 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
- * What one thread needs to run the tasks of a {@link KeyScheduler}. It runs one task at a time.
+ * What one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs one task at a time. A task processes one record, either <em>ahead</em>, while earlier records of its partition may be unfinished, or in its <em>turn</em>, when they have all finished. A task's <em>checkpoint</em> is an offset that {@code inbox_progress} has already reached, and its <em>predecessors</em> are earlier records of the same key. Both are checked to detect a restore of the database.
  * Other threads may use only {@link #stop}, {@link #database} and {@link #thread}.
  */
 final class Lane {
@@ -35,7 +35,7 @@ final class Lane {
   private final InboxRows rows;
   private boolean hasCalledHandler;
 
-  /** Creates a lane. All lanes can share the topic, because only a turn writes to it. */
+  /** Creates a lane. All lanes can share the writer of the dead-letter topic, because only a turn uses it, and only one turn runs at a time. */
   Lane(Shared shared, DeadLetterTopic topic) {
     this.shared = shared;
     this.topic = topic;
@@ -53,7 +53,7 @@ final class Lane {
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
     if (shared.settings().context() != null) {
-      // The record's transaction may be in another database. After a restore, it cannot even tell.
+      // Check the checkpoint in a separate transaction, because the application's context may direct the record's transaction to another database. After a restore, that transaction cannot even tell which database it is in, because it recognizes the consumer's own database by the row in inbox_progress.
       database.execute(tables -> requireCheckpoint(tables, task));
     }
     try {
@@ -62,7 +62,7 @@ final class Lane {
       if (shared.settings().context() == null || hasCalledHandler) {
         throw missing;
       }
-      // The same key can belong to several tenants, and each has the rows of its own records.
+      // A predecessor's row may be missing only because it is in another tenant's database: the same key can belong to several tenants. So look for each row in the context of its own record.
       rows.requireInContexts(task.predecessors());
       return apply(task, List.of());
     }
@@ -104,7 +104,7 @@ final class Lane {
     }
 
     /**
-     * A duplicate or a replay of a predecessor is about to insert that predecessor's row itself.
+     * Checks the predecessors that have the same ID as this record. A duplicate or a replay of a predecessor is about to insert that predecessor's row itself, so a later check would not notice that the row was missing.
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {
@@ -135,7 +135,8 @@ final class Lane {
     ParkedRecords parked =
         database.query(
             tables -> tables.parked().find(List.of(record), Map.of(task.partition(), range)));
-    topic.send(parked.redelivered(), stop); // a row does not prove that the topic has the record
+    // A row in inbox_parked does not prove that the topic has the record.
+    topic.send(parked.redelivered(), stop);
     HandlerFailure earlier = pending.failure;
     pending.failure = null;
     boolean countsFirst =

@@ -25,8 +25,7 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 
 /**
- * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to it.
- * Thread-safe: its lock guards the scheduler, and is never held during I/O.
+ * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to it. Each running task uses one {@link Lane}, which holds what its thread needs. A record runs either <em>ahead</em>, while earlier records of its partition may be unfinished, or in its <em>turn</em>, when they have all finished. Only one turn or redrive runs at a time. Thread-safe: this object's lock guards the scheduler, and is never held during I/O.
  */
 final class Lanes {
 
@@ -193,7 +192,7 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      isRestored |= !lane.stop.isRequested(); // otherwise its partition is already read again
+      isRestored |= !lane.stop.isRequested(); // after a stop, the partition is reread anyway
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
     }
@@ -207,7 +206,7 @@ final class Lanes {
     try {
       KeyScheduler.Outcome outcome = lane.runAhead(task);
       return () -> {
-        // Only the lowest record can wait for a dependency, so only its success ends that wait.
+        // Only the lowest unfinished record of a partition can start a wait for a service that is down, so only the success of that record ends the wait.
         if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
           shared.outages().succeeded(List.of(pending.readable()));
         }
@@ -220,7 +219,7 @@ final class Lanes {
 
   private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
     Pending pending = task.record();
-    // The turn of the lowest record logs its failure, and asks the failure policy.
+    // If this is the lowest unfinished record, its turn comes next, and will log the failure and ask the failure policy. For any other record, both are done here.
     boolean isLowest = ask(current -> current.isLowestUnfinished(task));
     Optional<Duration> backoff =
         isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
@@ -228,8 +227,7 @@ final class Lanes {
       failuresAhead.log(pending.record, failure);
     }
     return () -> {
-      // A later record calls the handler again in its turn, when the cause may have passed. A
-      // partly committed one must not, because that would repeat the committed part.
+      // If the failure is stored, the record's turn counts it instead of calling the handler. It is not stored for a record that is not yet the lowest, because the cause may have passed by its turn. The exception is a record whose transaction was partly committed, because calling the handler again would repeat the committed part.
       if (isLowest || failure.isPartlyCommitted()) {
         pending.failure = failure;
       }

@@ -20,10 +20,9 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * The partitions whose handler waits for a dependency. An outage begins with the first failure that
+ * The partitions whose handler waits for a dependency, such as a service that is down. An outage begins with the first failure that
  * means {@link FailureAction#WAIT}, and ends when the handler next succeeds in that partition.
- * Records that were in the topic during an outage of the maximum length do not wait again, so no
- * record is delayed by that maximum twice. Thread-safe.
+ * A partition waits for at most {@code maxWait}. If an outage lasts that long, the records that were in the topic during it do not wait in a later outage, so no record is delayed by {@code maxWait} twice. Thread-safe.
  */
 final class Outages {
 
@@ -88,8 +87,7 @@ final class Outages {
   }
 
   /**
-   * Records the end of the partition's log if it has an outage. Otherwise, {@code end} is not
-   * called.
+   * Records the end of the partition's log if the partition has an outage. For a partition without an outage, {@code end} is not called.
    */
   void noteLogEnd(TopicPartition partition, LongSupplier end) {
     outages.computeIfPresent(

@@ -30,8 +30,7 @@ import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 
 /**
- * Processes the keys of each partition in parallel. A batch only passes its records to the {@link
- * Lanes}, and advances {@code inbox_progress} over those of earlier batches that have finished.
+ * Processes the keys of each partition in parallel. Processing a batch does not call the handler. It only hands the records to the thread pool in {@link Lanes}, and advances {@code inbox_progress} over the records of earlier batches that have finished. A partition is <em>open</em> once the {@link KeyScheduler} tracks it. Its <em>checkpoint</em> is an offset that {@code inbox_progress} is known to have reached. Its <em>in-flight mark</em> is the range of offsets in that table that are being processed, which reveals a crash to the next process.
  */
 final class ParallelProcessor implements Processor {
 
@@ -52,7 +51,7 @@ final class ParallelProcessor implements Processor {
   private volatile long fullWarningDueAt = System.nanoTime();
   private long checkDueAt = System.nanoTime();
 
-  /** What the last batch has reported, to notice when a turn has advanced a partition. */
+  /** The committable offsets that the last batch has reported. They are kept in order to notice when a thread of the pool has advanced {@code inbox_progress} itself. */
   private volatile Map<TopicPartition, Long> reported = Map.of();
 
   ParallelProcessor(Shared shared, ConsumerDatabase database, DeadLetterTopic topic) {
@@ -115,8 +114,7 @@ final class ParallelProcessor implements Processor {
           rows.require(tables.connection(), own);
           tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
         });
-    // A tenant's rows cannot be checked in that transaction. Checking them afterwards leaves no
-    // gap: a failover that undoes one later also undoes the new checkpoint, if they share a server.
+    // Inbox rows in a tenant's database cannot be checked in the transaction above, so they are checked afterwards. That is safe if both databases share a server: a failover that undoes such a row after this check also undoes the new checkpoint, which was committed later than the row.
     rows.requireInContexts(ofTenants);
     lanes.change(scheduler -> passes.forEach(scheduler::passed));
     return true;
@@ -181,8 +179,7 @@ final class ParallelProcessor implements Processor {
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // The mark of an open partition is this run's own, and says nothing about a crash. That of a
-    // new one can begin far beyond the committed offset, because offsets are committed later.
+    // A crash is detected by an overlap between these ranges and the stored in-flight marks. An open partition gets an empty range, because this run wrote its mark, which therefore says nothing about a crash. The range of a new partition is extended by the read-ahead limit. Its mark can begin far beyond the committed offset, because offsets are committed only after inbox_progress has advanced.
     ranges.replaceAll(
         (partition, range) ->
             open.containsKey(partition) || range.first() == range.end()

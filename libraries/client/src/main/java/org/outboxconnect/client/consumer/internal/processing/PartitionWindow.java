@@ -20,7 +20,7 @@ import org.outboxconnect.client.consumer.internal.Range;
 
 /**
  * The records of one partition that have been read, and that {@code inbox_progress} has not passed
- * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. Not thread-safe.
+ * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. The table has <em>passed</em> a record when its offset for the partition is beyond that record. A record runs either <em>ahead</em>, while earlier records of the partition may be unfinished, or in its <em>turn</em>, when the table has passed all of them. Not thread-safe.
  *
  * @param <R> the records, which it does not look into
  */
@@ -157,7 +157,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * The offset up to which the next owner has to count attempts before they run, or 0. That covers
+   * The offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too; or 0. That covers
    * the interrupted records, and a record between two attempts.
    */
   long countedTo() {
@@ -267,7 +267,7 @@ final class PartitionWindow<R> {
     Key<R> key = keyOf(entry);
     if (holdsKey) {
       newlyParkedKeys.add(entry.key);
-      // Only the next one: if it becomes a dead letter too, it passes this on.
+      // Only the key's next record has to wait for a turn. If it becomes a dead letter too, this method does the same for the record after it.
       key.unfinished.stream().skip(1).findFirst().ifPresent(next -> next.state = State.NEEDS_TURN);
     }
     finish(entry, key);
@@ -301,7 +301,7 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      interrupted = NO_INTERRUPTION; // the last of them has failed without a crash
+      interrupted = NO_INTERRUPTION; // the last interrupted record failed without a crash
     }
   }
 

@@ -52,7 +52,7 @@ interface Processor {
    */
   default void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {}
 
-  /** The partitions that the lanes are working for. */
+  /** The partitions for which a {@link Lane} is running a task on another thread. */
   default Set<TopicPartition> busyPartitions() {
     return Set.of();
   }
@@ -60,7 +60,7 @@ interface Processor {
   /** Drops the records of partitions that are revoked or rewound. */
   default void forget(Collection<TopicPartition> partitions) {}
 
-  /** The further threads that call the handler. */
+  /** The lanes, which call the handler on threads other than the worker's. */
   default List<Lane> lanes() {
     return List.of();
   }

@@ -29,8 +29,7 @@ final class RecordProcessor {
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
   /**
-   * The longest backoff that the worker sleeps through. For such a short one, pausing the partition
-   * and fetching its records again would delay the others more.
+   * The longest backoff that the worker sleeps through. For a longer backoff, the partition is paused instead. For such a short backoff, pausing the partition and fetching its records again would delay the other partitions more than the sleep does.
    */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
@@ -59,18 +58,18 @@ final class RecordProcessor {
     this.policy = new RetryPolicy(settings.attempts(), settings.backoff());
   }
 
-  /** When an attempt is counted. Counting it first costs a transaction, but includes crashes. */
+  /** When an attempt is counted. Counting it before the handler runs costs an extra transaction, but also counts an attempt that crashes the process. */
   enum Counting {
     ON_FAILURE,
     BEFORE_ATTEMPT,
-    /** Like {@link #BEFORE_ATTEMPT}, for the only record that was in flight during a crash. */
+    /** Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This is for a record that was the only one being processed during that crash. */
     INCLUDING_LAST_CRASH
   }
 
   /**
    * Retries one record until it is applied or dead-lettered.
    *
-   * @param earlier how a first attempt has failed that is not counted yet
+   * @param earlier the failure of a first attempt that has already run, but has not been counted yet; null if there is none
    * @param first how the first attempt is counted; retries are always counted before they run
    * @param finish runs in the transaction that settles the record
    * @throws Pauses.Postponed if it has to wait for a dependency or for its next attempt

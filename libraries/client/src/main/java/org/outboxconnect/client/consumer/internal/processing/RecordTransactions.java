@@ -34,7 +34,7 @@ final class RecordTransactions {
 
     void check(Connection connection, int newRecords) throws SQLException;
 
-    /** A check at the start of the transaction, which the records' own rows would falsify later. */
+    /** Runs at the start of the transaction, before the inbox insert. It is for a check whose result would be wrong once the records' own rows have been inserted. */
     default void checkBeforeInsert(Connection connection) throws SQLException {}
   }
 
@@ -43,7 +43,7 @@ final class RecordTransactions {
    *
    * @param accepted the records that the filter has accepted, which now have an inbox row
    * @param calls how many of those were new, and were given to the handler
-   * @param isInOwnDatabase false if a context has selected another database or schema
+   * @param isInOwnDatabase false if the application's {@code MessageContext} has selected another database or schema
    */
   record Applied(
       List<Received.WithMessage> accepted,
@@ -67,7 +67,7 @@ final class RecordTransactions {
    * Applies a record without advancing {@code inbox_progress}, because earlier records of its
    * partition may be unfinished.
    *
-   * @param check ends the transaction, unless a context has selected another database
+   * @param check runs last in the transaction, unless a context has selected another database
    */
   Applied applyAhead(Received.WithMessage record, Guard guard, ConsumerDatabase.Write check)
       throws HandlerFailure {
@@ -77,8 +77,8 @@ final class RecordTransactions {
   /**
    * Commits the records, and reports them to the application's listener.
    *
-   * @param inside ends the transaction, if that is in the consumer's own database
-   * @param afterTenant otherwise runs in a second transaction; null for none
+   * @param inside runs last in the transaction, if the transaction is in the consumer's own database
+   * @param afterTenant runs in a second transaction, if the first was in a tenant's database; null if nothing has to run
    */
   private Applied commit(
       List<Received.WithMessage> records,
@@ -126,7 +126,8 @@ final class RecordTransactions {
       database.clock().handle(connection, records);
     } finally {
       handlerTime = Duration.ofNanos(System.nanoTime() - start);
-      if (!stop.isRequested()) { // a shutdown interrupts only after the request
+      // Clear a leftover interrupt. It is not from a shutdown, because a shutdown requests the stop before it interrupts.
+      if (!stop.isRequested()) {
         Thread.interrupted();
       }
     }

@@ -118,7 +118,7 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    // Check the row in a separate transaction, because a query would start the handler's snapshot.
+    // Check the record's row in inbox_parked in a separate transaction. In the handler's transaction, this query would fix the snapshot before the handler runs.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -132,7 +132,7 @@ public final class Redrive {
               }
               return result;
             });
-    if (settings.context() != null) { // the context may select another database
+    if (settings.context() != null) { // the handler may have run in a tenant's database
       database.execute(tables -> deleteRow(tables, record));
     }
     rejected.forEach(unhandled::report);
@@ -164,7 +164,8 @@ public final class Redrive {
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
     int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
-    Backend.of(connection).requireDurableCommit(); // the handler may have turned it off
+    // The handler may have set synchronous_commit off.
+    Backend.of(connection).requireDurableCommit();
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }
 

@@ -13,8 +13,7 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * Redrives the dead letters that an operator has requested, and all of them on a schedule. It runs
- * on the worker between batches, or with parallel keys in a turn. Only {@link #isDue} is
+ * Redrives the dead letters that an operator has requested, and all dead letters on a schedule if one is configured. It runs on the {@link Worker}'s thread between batches. When keys are processed in parallel, it runs on a thread of {@link Lanes} instead, at a time when no record can become a dead letter. Only {@link #isDue} is
  * thread-safe.
  */
 final class RequestedRetries {
@@ -50,7 +49,7 @@ final class RequestedRetries {
         redrive(claimed, partitions);
       }
     } catch (InboxConsumerException failure) {
-      // For example, no READ privilege on the dead-letter topic. New records are not affected.
+      // Only log the failure, because it does not affect new records. For example, the consumer may lack the READ privilege on the dead-letter topic.
       LOG.log(Level.WARNING, "Cannot retry the requested dead letters: {0}", failure.getMessage());
     }
     dueAt = System.nanoTime() + INTERVAL.toNanos();

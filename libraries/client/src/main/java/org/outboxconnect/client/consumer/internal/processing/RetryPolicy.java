@@ -72,9 +72,7 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Whether the connection broke in the handler, or the handler exceeded a session limit. If that
-   * happens every time, the handler is the cause: in an outage, connections break before the
-   * handler gets them.
+   * Whether the connection broke in the handler, or the handler exceeded a limit of its database session, such as the number of locks. Such a failure is treated as transient only a few times. If it happens every time, the handler is the cause, because in an outage, connections break before the handler gets them.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler

@@ -32,8 +32,7 @@ public final class Tracing {
   }
 
   /**
-   * Uses {@code GlobalOpenTelemetry} once it is set. It never calls {@code get()} before that,
-   * which would make the application's {@code set()} fail.
+   * Uses {@code GlobalOpenTelemetry} once it is set. It never calls {@code get()} before that, because such a call would make the application's later {@code set()} fail.
    */
   public static Tracing global() {
     try {

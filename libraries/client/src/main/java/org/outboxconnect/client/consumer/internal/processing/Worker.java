@@ -104,13 +104,14 @@ public final class Worker implements AutoCloseable {
 
   /** Cancels the statements of the handler's calls, and interrupts their threads. */
   public void interrupt() {
-    // Cancel first, or the cancellation could hit the cleanup that follows the interrupt.
+    // Cancel the statements before interrupting. In the other order, the cancellation could hit the cleanup statements that follow the interrupt.
     databases().forEach(ConsumerDatabase::cancel);
     boolean isAnyLaneBusy = false;
     for (Lane lane : processor.lanes()) {
       isAnyLaneBusy |= interrupt(lane.thread);
     }
-    if (!isAnyLaneBusy) { // otherwise it only waits for the lanes, and then reports their offsets
+    // A lane calls the handler on another thread when keys run in parallel. While a lane is busy, the worker's thread is not interrupted, because it only waits for the lanes and then reports their offsets.
+    if (!isAnyLaneBusy) {
       interrupt(thread);
     }
   }
@@ -158,7 +159,7 @@ public final class Worker implements AutoCloseable {
     return processor.patience();
   }
 
-  /** Supplies the end of a partition's log, which shows the records that an outage has delayed. */
+  /** Supplies the end of a partition's log, so that {@link Outages} knows which records were delayed while the handler waited for a dependency. */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
     shared.outages().noteLogEnd(partition, end);
   }

@@ -55,7 +55,7 @@ final class KafkaFacts {
   /**
    * A group's offsets in all partitions of a topic.
    *
-   * @param youngFrom records count as young from the first one with this timestamp
+   * @param youngFrom the timestamp from which a record is too recent to be affected by pruning. The result has the offset of the first such record in each partition
    */
   List<PartitionOffsets> partitions(String group, String topic, Instant youngFrom) {
     List<TopicPartition> partitions =

@@ -18,7 +18,7 @@ public interface AttemptTable {
    */
   RetryState start(Received record, int crashes) throws SQLException;
 
-  /** Records how an attempt failed. It is the first one if its start was not recorded. */
+  /** Records how an attempt failed. If the record has no row yet, the attempt counts as its first. */
   RetryState fail(Received record, String error) throws SQLException;
 
   /** Undoes {@link #start}. */

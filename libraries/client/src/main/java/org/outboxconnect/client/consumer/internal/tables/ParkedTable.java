@@ -40,13 +40,12 @@ public abstract class ParkedTable {
       @Nullable String error,
       int attempts) {}
 
-  /** The first row of each of these records' keys in each partition, and all rows in the ranges. */
+  /** Returns all rows in the offset ranges. For the key of each record in {@code ofKeys}, it also returns the first row in each partition. */
   abstract List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges)
       throws SQLException;
 
   /**
-   * Moves stale rows to negative offsets: the row at this position, those after it, and those that
-   * were dead-lettered before it.
+   * Moves the rows of a deleted topic to negative offsets, because the recreated topic reuses their offsets. It moves the row at this position, the rows at higher offsets, and the rows that were dead-lettered before it.
    */
   abstract void move(RecordPosition stale) throws SQLException;
 
@@ -70,7 +69,8 @@ public abstract class ParkedTable {
                 || Objects.equals(record.formerMessageId(), row.messageId))) {
           DeadLetterReason reason = DeadLetterReason.valueOf(row.reason.toUpperCase(Locale.ROOT));
           parked.addRedelivered(
-              record instanceof Received.Unreadable // without an ID, the row may be another's
+              // Without an ID, the row may belong to another record.
+              record instanceof Received.Unreadable
                   ? DeadLetter.untried(record)
                   : new DeadLetter(record, reason, row.error, row.attempts));
         } else {

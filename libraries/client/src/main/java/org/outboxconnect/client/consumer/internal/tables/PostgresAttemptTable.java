@@ -13,7 +13,7 @@ import org.outboxconnect.contract.internal.Queries;
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
-  // Counts an attempt. That must survive a crash of the process, not of the server, so the commit
+  // Counts an attempt. The count must survive a crash of the consumer's process, but need not survive a crash of the database server, so the commit
   // is asynchronous.
   private static final String START =
       """

@@ -32,9 +32,7 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
-   * The first row of each given topic and key in each partition, with one index lookup each. It
-   * uses ranges and ORDER BY instead of equality to force that plan: if one key fills the table,
-   * the statistics would favour a sequential scan.
+   * A WITH clause that finds the first row of each given topic and key in each partition, with one index lookup for each. It uses range conditions and ORDER BY to force that plan. With equality conditions, the planner would choose a sequential scan if one key fills the table.
    */
   private static final String WITH_FIRSTS =
       """
@@ -82,7 +80,7 @@ final class PostgresParkedTable extends ParkedTable {
 
   /**
    * Locks a record's row. It matches the message ID too, because a recreated topic has other
-   * records at the same offsets. The row may have moved to any generation; see {@link
+   * records at the same offsets. Each recreation of the topic can move rows to another range of negative offsets, called a generation, so the statement looks in all of these ranges; see {@link
    * MovedOffsets}.
    */
   private static final String LOCK =

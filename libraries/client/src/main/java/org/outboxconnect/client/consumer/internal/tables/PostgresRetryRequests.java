@@ -29,8 +29,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
               .formatted(MovedOffsets.GENERATION);
 
   /**
-   * Requests the rows that wait behind a claimed row of their key. It takes only later rows.
-   * Otherwise, if a key with many rows fails again, its rounds would keep requesting each other.
+   * Requests the rows that wait behind a claimed row of their key. It takes only rows at higher offsets. If it took earlier rows too, and a key with more rows than one round can claim failed again, each round would request the rows of the other, without end.
    */
   private static final String REQUEST_WAITING =
       """
@@ -60,7 +59,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
   public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
     if (!sql.exists(HAS_COLUMN)) {
-      return Set.of(); // inbox schema V5
+      return Set.of(); // version V5 of the inbox schema has no column retry
     }
     finish(partitions); // releases the claims that a crash has left
     if (all) {

@@ -13,7 +13,7 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Restored;
 
-/** Table {@code inbox_progress}: the last batch of each partition, and whether it finished. */
+/** Table {@code inbox_progress}: the last batch of each partition, and whether it finished. The records from the offset {@code finished_to} up to {@code started_to} are <em>in flight</em>, which means that their processing has begun but not finished. A <em>run</em> is one start of a consumer. A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached. */
 public interface ProgressTable {
 
   /**
@@ -82,7 +82,7 @@ public interface ProgressTable {
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**
-   * Whether this transaction can advance this run's row, which a tenant's database or schema lacks.
+   * Whether this transaction can advance this run's row of the partition. It cannot if it runs in a tenant's database or schema, because the row does not exist there.
    */
   boolean isVisible(TopicPartition partition) throws SQLException;
 

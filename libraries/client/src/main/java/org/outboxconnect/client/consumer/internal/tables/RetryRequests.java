@@ -19,10 +19,9 @@ public interface RetryRequests {
    * Marks the requested records of these partitions as running, and returns them. Commit this
    * before the attempts, so that a record that crashes the process is not retried at each start.
    *
-   * <p>It includes the records that wait behind them. One that arrived after the request would
-   * otherwise stay, and block its key again.
+   * <p>The result includes the later dead letters of the same key that wait behind a requested record. If they were left out, a dead letter that arrived after the request would stay, and would block its key again.
    *
-   * @param all whether to request every record that a retry could help first
+   * @param all whether to begin by requesting every record for which a retry could succeed
    */
   Set<Identity> claim(Collection<TopicPartition> partitions, boolean all) throws SQLException;
 

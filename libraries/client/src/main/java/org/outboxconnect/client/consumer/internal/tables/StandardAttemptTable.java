@@ -44,7 +44,8 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
     for (Received record : records) {
       String from = " FROM " + rows.table("attempt") + RECORD;
       List<?> key = rows.key(record.position());
-      if (sql.number("SELECT attempts" + from, key).isPresent()) { // a blind DELETE locks a gap
+      // Check first, because deleting a missing row would take a gap lock.
+      if (sql.number("SELECT attempts" + from, key).isPresent()) {
         sql.update("DELETE" + from, key);
       }
     }

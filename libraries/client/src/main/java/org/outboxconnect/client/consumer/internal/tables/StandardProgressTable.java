@@ -27,9 +27,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * Marks the batch as in flight, and returns the previous state. If the batch overlaps an
-   * interrupted one, {@code inbox_attempt} tracks what is in flight instead: the interrupted
-   * partitions keep their rows, and the others get an empty range.
+   * Marks the batch as in flight, and returns the previous state. If the batch overlaps a batch that a crash has interrupted, its records are processed individually, and {@code inbox_attempt} tracks which record is in flight. In that case the interrupted partitions keep their rows, and the other partitions get an empty range.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)

@@ -38,8 +38,7 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   }
 
   /**
-   * Requests the rows that wait behind a claimed row of their key. It takes only later rows.
-   * Otherwise, if a key with many rows fails again, its rounds would keep requesting each other.
+   * Requests the rows that wait behind a claimed row of their key. It takes only rows at higher offsets. If it took earlier rows too, and a key with more rows than one round can claim failed again, each round would request the rows of the other, without end.
    */
   private void requestWaiting(Collection<TopicPartition> partitions) throws SQLException {
     for (List<Object> first :
@@ -94,7 +93,8 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
 
   @Override
   public void finish(Collection<TopicPartition> partitions) throws SQLException {
-    if (running(partitions) > 0) { // usually none, and the update would lock gaps
+    // Usually no row is running, and an UPDATE that finds none would take gap locks.
+    if (running(partitions) > 0) {
       change(partitions, "retry = 'running'", null);
     }
   }
