@@ -13,8 +13,7 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. Even
- * if the finding flaps, each kind and each escalation is notified once per repeat interval.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. Even if the finding keeps changing back and forth, each kind of finding and each escalation causes only one notification per repeat interval.
  */
 final class Alert {
 
@@ -85,7 +84,7 @@ final class Alert {
     return over && isFiring() ? Optional.of(message(Reason.RESOLVED, at)) : Optional.empty();
   }
 
-  /** Repeats the notification if it is due, after a poll that did not cover this alert. */
+  /** Repeats the notification if it is due, after a poll that could not tell whether this alert still applies, such as a poll of another server. */
   Optional<AlertMessage> passTime(Instant at) {
     return isRepeatDue(at) ? Optional.of(nextMessage(Reason.REPEATED, at)) : Optional.empty();
   }

@@ -50,8 +50,7 @@ public final class Alerts implements AutoCloseable {
   }
 
   /**
-   * Creates alerts that link to the monitor's runbooks, with the given thresholds for the headroom
-   * alerts.
+   * Creates alerts that link to the monitor's runbooks, with the given thresholds for the {@link HeadroomAlerts}, which warn that a slot is running out of room for WAL.
    */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor, Thresholds limits) {
     this(webhooks, clock, BACKOFF, monitor, limits);

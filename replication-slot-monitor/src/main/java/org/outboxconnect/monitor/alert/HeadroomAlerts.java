@@ -23,8 +23,7 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Raises the three headroom alerts, with the waiting times of their Prometheus rules. They are not
- * part of the status, so they change neither the metrics nor the exit code of {@code check}. Not
+ * Raises the three alerts about a slot's headroom, which is the WAL that can still be written before the slot is invalidated or the disk is full. Each alert fires after the same waiting time as its Prometheus rule. These alerts are not part of the monitor's status, so they change neither the metrics nor the exit code of {@code check}. Not
  * thread-safe.
  */
 final class HeadroomAlerts {

@@ -67,7 +67,7 @@ final class Webhook implements AutoCloseable {
           case ALWAYS -> true;
           case NEVER -> false;
         };
-    // An alert that has fired continues, or a scrape would report it as resolved.
+    // Leave out the findings about a slot's remaining room for WAL if this webhook must not start such alerts, for example because Prometheus is scraping the metrics and raises them itself. Keep the finding of an alert that has already fired, because without it the alert would be reported as resolved as soon as a scrape happens.
     List<Finding> findings =
         pollResult.findings().stream()
             .filter(

@@ -7,7 +7,7 @@ import java.util.Deque;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that have not arrived yet, and the latency of the newest one that has. */
+/** Tracks the canary messages that have not arrived in Kafka yet, and the latency of the newest message that has arrived. */
 final class Expected {
 
   /**

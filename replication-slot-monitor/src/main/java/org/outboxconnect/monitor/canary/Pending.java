@@ -7,12 +7,11 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
-/** The messages that one slot hasn't confirmed yet. Not thread-safe. */
+/** Tracks the canary messages that one slot has not confirmed yet, each as a WAL position and a time. Not thread-safe. */
 final class Pending {
 
   /**
-   * The maximum number of pending messages. It bounds memory use while nothing is confirmed; the
-   * oldest and newest messages suffice.
+   * The maximum number of pending messages. It bounds memory use while nothing is confirmed. At the limit, a new message replaces the most recent one, because the oldest messages and the newest message are enough for the measurements.
    */
   private static final int MOST = 100;
 

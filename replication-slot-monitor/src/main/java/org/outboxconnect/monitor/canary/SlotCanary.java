@@ -103,8 +103,7 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. By default it only records the end of WAL, because other slots would also
-   * receive a message.
+   * Starts a measurement. By default it only records the end of WAL, instead of writing a logical decoding message, because the database's other slots would also receive such a message.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();

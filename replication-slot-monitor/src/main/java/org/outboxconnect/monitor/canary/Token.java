@@ -8,8 +8,7 @@ import java.util.stream.Stream;
 
 /**
  * The unique text of a canary message, and the encodings in which a converter may deliver it:
- * plain, Base64 or hexadecimal, as Debezium encodes bytes. Its length is a multiple of three, so
- * its Base64 form is the same within any text.
+ * plain, Base64 or hexadecimal, as Debezium encodes bytes. The text's length is a multiple of three bytes, so its Base64 form has no padding and does not depend on any bytes that follow it.
  */
 final class Token {
 

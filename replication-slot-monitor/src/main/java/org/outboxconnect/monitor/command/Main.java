@@ -159,7 +159,7 @@ public final class Main implements Callable<Integer> {
     String name = fault.getCommandLine().getCommandSpec().qualifiedName();
     String message = fault.getMessage();
     if (fault instanceof UnmatchedArgumentException unmatched) {
-      // Any other unmatched text may be a password, as in "--password secret".
+      // Quote only the name of an unknown option. Any other unmatched text may be a password, as in "--password secret".
       String first = unmatched.getUnmatched().stream().findFirst().orElse("");
       message =
           first.startsWith("-")

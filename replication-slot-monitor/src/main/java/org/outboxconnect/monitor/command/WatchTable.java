@@ -26,8 +26,7 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Renders the slots as a terminal table, followed by the incidents, most severe first, with their
- * cause and first action.
+ * Renders the slots as a terminal table, followed by the incidents, most severe first, with their cause and recommended actions. An {@link Incident} groups a finding with the findings that are its effects.
  */
 final class WatchTable {
 

@@ -36,7 +36,7 @@ final class AccessReader {
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");
 
-  /** How to reach a server, and its name unless one is configured. */
+  /** How to reach a server, and the name that the server gets if none is configured. */
   record Result(ServerAccess access, String defaultName) {}
 
   private AccessReader() {}
@@ -64,7 +64,7 @@ final class AccessReader {
     if (StoreUrl.isStoreUrl(text)) {
       return readStore(section, text, user, password);
     }
-    // A fully specified JDBC login means the same whatever the environment contains.
+    // Ignore the PG* environment variables if a JDBC URL, a user and a password are all given, so that such a configuration means the same in every environment.
     boolean complete = text.startsWith(ANY_URL) && user != null && password != null;
     try {
       DatabaseUrl url = new DatabaseUrl(text, user, complete ? Map.of() : section.environment());
@@ -106,8 +106,7 @@ final class AccessReader {
   }
 
   /**
-   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. The driver
-   * would quote a URL that it cannot parse, and ignore a misspelled parameter.
+   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks cannot be left to the driver. It would quote a URL that it cannot parse in its error message, and would silently ignore a misspelled parameter.
    */
   private static void requireUsable(DatabaseUrl database, boolean quoteNames) {
     String url = database.jdbcUrl();

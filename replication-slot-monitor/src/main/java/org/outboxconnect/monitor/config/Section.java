@@ -109,7 +109,7 @@ final class Section {
         .toList();
   }
 
-  /** Reads a secret from {@code key} or {@code key-file}. A variable overrides both in the file. */
+  /** Reads a secret from {@code key} or {@code key-file}. An environment variable for either key overrides both keys in the YAML file. */
   <T> @Nullable Supplier<T> secret(String key, ValueSyntax<T> syntax, String description) {
     String fileKey = key + "-file";
     Map<?, ?> rest = new HashMap<>(tree);
@@ -174,7 +174,7 @@ final class Section {
     return groups;
   }
 
-  /** Returns the file's items, and an empty one for each that only variables set. */
+  /** Returns the items of a list in the YAML file, followed by an empty item for each further index that only environment variables set. */
   private List<?> items(String key) {
     Object node = tree.get(key);
     List<Object> items = new ArrayList<>();
@@ -200,7 +200,7 @@ final class Section {
     invalid.add(key);
   }
 
-  /** Reports the key that the user set if the first value exceeds the second. */
+  /** Reports a problem if the first value exceeds the second. The problem names the first key if the user has set it, and the second key if not. */
   <T extends Comparable<T>> void requireOrder(String lowKey, T low, String highKey, T high) {
     if (isValid(lowKey) && isValid(highKey) && low.compareTo(high) > 0) {
       String hint = "%s must not be greater than %s; change one of them".formatted(lowKey, highKey);

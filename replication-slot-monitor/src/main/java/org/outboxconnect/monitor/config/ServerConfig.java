@@ -17,7 +17,7 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * @param outboxes outboxes in this database
  * @param limits limits that the server cannot report
  * @param walDirectoryInterval time between two measurements of the WAL directory, which cost more
- *     than all other probes
+ *     than all the monitor's other queries
  * @param canary the canary's settings; null to write nothing
  */
 public record ServerConfig(

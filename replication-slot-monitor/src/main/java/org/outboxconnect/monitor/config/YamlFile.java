@@ -87,7 +87,7 @@ final class YamlFile {
     LoadSettings settings =
         LoadSettings.builder()
             .setSchema(new FailsafeSchema())
-            .setTagConstructors(Map.of(Tag.NULL, nothing -> "")) // the schema has none
+            .setTagConstructors(Map.of(Tag.NULL, nothing -> "")) // FailsafeSchema cannot construct null
             .setMaxAliasesForCollections(0)
             .setAllowDuplicateKeys(false)
             .build();

@@ -41,7 +41,7 @@ public final class MonitorView {
     return of(context, List.of());
   }
 
-  /** The same, with the connectors that show which slot relays a table of the one-table setup. */
+  /** Polls the database once, like {@link #of(Context)}. The settings of the given connectors show which slot relays a table of the one-table setup. */
   public static MonitorView of(Context context, List<Connector> connectors) {
     Map<String, Capture> captures = new HashMap<>();
     for (Connector each : connectors) {
@@ -99,8 +99,7 @@ public final class MonitorView {
   }
 
   /**
-   * Returns the findings about some outboxes, their slots and their server that a command has not
-   * reported itself.
+   * Returns the monitor's findings about the given outboxes, their slots and their server. It leaves out the findings that the command has already reported itself.
    *
    * @param tables the names of those outboxes
    * @param reported the command's own findings

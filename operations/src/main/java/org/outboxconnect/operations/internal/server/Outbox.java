@@ -20,7 +20,7 @@ import org.outboxconnect.schema.internal.RelayInstance;
  * @param plainName schema.table without quotes, as Debezium's filters see it
  * @param relay unknown, cdc, polling or switching
  * @param slot the slot's name without the shard suffix; the publication's name has none either
- * @param publishedShards how many of its publications contain it
+ * @param publishedShards how many of the shards' publications contain the table
  * @param hadSlot whether writers have relied on a slot, so that a missing one is a loss
  * @param messages whether writers may emit logical decoding messages
  */
@@ -36,7 +36,7 @@ public record Outbox(
     boolean retired,
     boolean messages) {
 
-  /** What follows a command that recreates a deleted connector. */
+  /** The text that a hint appends to a command that recreates a deleted connector. */
   public static final String SAME_OPTIONS =
       "; if it had a connector before, add that one's options, such as --topic-pattern, --preset and --set";
 
@@ -108,7 +108,7 @@ public record Outbox(
     return name.matches("[^A-Z\\s,'\"\\\\]+") && name.getBytes(UTF_8).length <= 63;
   }
 
-  /** Refuses an unusable publication, which earlier versions accepted. */
+  /** Refuses a publication name that fails {@link #isUsablePublication}. Earlier versions accepted such names. */
   public Outbox requireUsablePublication() {
     if (!isUsablePublication(publication)) {
       throw unusablePublication(

@@ -87,7 +87,7 @@ public final class OwnersGrant {
     return FOR_EACH_RELATION.formatted(OUTBOX_TABLES, REVOKE);
   }
 
-  /** Whether the outbox on the search path has this grant, and not one that the user has made. */
+  /** Whether {@code install} has made this grant for the outbox on the search path. A similar grant by the user does not count: {@code install} marks its own grant with a redundant column privilege on {@code outbox_copies}. */
   public static boolean exists(PostgresDatabase database) throws SQLException {
     return database.holds(IS_MARKED);
   }

@@ -92,8 +92,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether the unconfirmed connectors can be the relay: no two compete for it, and they run
-   * exactly if something reads this outbox.
+   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. No two of them may have the same slot, and the state of each must match the database: unless it is paused, it must be running if and only if something reads this outbox.
    */
   public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
     Set<String> slots = new HashSet<>();

@@ -83,12 +83,12 @@ public final class Registry {
         .orElseThrow();
   }
 
-  /** The outboxes of a schema version, which may be older than the registry. */
+  /** Returns the outboxes of a schema that has the given version. This also works for a version before V5, which has no registry. */
   public static List<Outbox> all(PostgresDatabase database, int version) throws SQLException {
     return version >= 5 ? all(database) : version >= 2 ? read(database, BEFORE_V5) : List.of();
   }
 
-  /** The outboxes that an emptied registry has lost, as their write functions describe them. */
+  /** If the registry has been emptied, returns the outboxes that it listed, reconstructed from their write functions. Returns an empty list if the registry has rows. */
   public static List<Outbox> lost(PostgresDatabase database) throws SQLException {
     return database.holds("SELECT EXISTS (SELECT FROM outbox_registry)")
         ? List.of()

@@ -24,8 +24,7 @@ public final class StandbySlots {
 
   /**
    * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL
-   * 17 has added are read through JSON. The list of the pg_failover_slots extension counts only if
-   * it waits for all entries, because it can also wait for only some.
+   * 17 has added are read through JSON. The pg_failover_slots extension has its own list of standby slots, and can be configured to wait for only some of them. Its list counts only if the extension waits for all entries.
    */
   private static final String ENTRIES =
       """
@@ -141,8 +140,7 @@ public final class StandbySlots {
   }
 
   /**
-   * Returns the connected standbys whose copy of the slot is not proven to follow the original. It
-   * watches a suspect copy for up to 90 seconds.
+   * Returns the connected standbys whose copy of the outbox's failover slot is not proven to keep up with the slot on the primary. If a copy seems to be missing or stale, this method watches it for up to 90 seconds.
    */
   public List<Entry> doubtfulCopies() throws SQLException {
     return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
@@ -163,7 +161,7 @@ public final class StandbySlots {
             || !Objects.equals(entry.first.catalogXmin, entry.last.catalogXmin));
   }
 
-  /** Reads the entries until none is undecided, or the time is up. */
+  /** Reads the standby slots repeatedly, until {@code isUndecided} holds for none of them or the time is up. Returns the first and the last reading of each slot. */
   private List<Watched> watch(Duration patience, Predicate<Watched> isUndecided)
       throws SQLException {
     long deadline = System.nanoTime() + patience.toNanos();

@@ -19,8 +19,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Selects the pgoutput messages that may be events, using the connector's own {@link
- * OutboxChanges}. Doubtful ones are kept, and the connector decides about them when it reads them.
- * An example is the rows of a backup table, which can still be registered before then.
+ * OutboxChanges}. If it is unclear whether a message is an event, the message is kept, and the connector decides when it reads the spilled message. An example is the rows of a backup table, which could still be registered as an outbox before the connector reads them.
  */
 final class Changes {
 
@@ -65,7 +64,7 @@ final class Changes {
    * A message to store.
    *
    * @param outbox the OID of its registered table, or 0
-   * @param relation empty for a heartbeat and a logical decoding message
+   * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and a logical decoding message
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Change(long outbox, String id, boolean isEvent, byte[] relation, byte[] message) {}

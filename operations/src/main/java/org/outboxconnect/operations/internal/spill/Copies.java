@@ -45,14 +45,13 @@ final class Copies {
   }
 
   /**
-   * Makes writers store safety copies from the next second on. Returns the LSN that earlier runs
-   * have reached.
+   * Makes writers store safety copies from the next second on. Returns the LSN up to which earlier spills have already stored copies.
    */
   long start() throws SQLException {
     return note(null, null, true);
   }
 
-  /** Records that every event written before this time is moved or copied, which narrows a gap. */
+  /** Records that every event written before this time has been moved out of the slot or has a safety copy. If the slot is lost later, this shortens the period that is reported as a possible gap. */
   void noteSecured(@Nullable OffsetDateTime time) throws SQLException {
     note(null, time, false);
   }

@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
-/** Waits for the standbys, without a lock and with a deadline. */
+/** Waits until the standbys have received what a spill has committed. The wait has a deadline, and no lock is held during it. */
 final class Replication {
 
   /** A standby that receives nothing for this long counts as down. */

@@ -16,13 +16,11 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Secures the events of one slot, by moving or copying them. Storing them writes WAL, which the
- * slot retains too. Each pass therefore has a WAL budget, and is followed by another pass that
- * moves the slot past the WAL that it has written.
+ * Protects the events of one stalled slot from being lost, either by moving them into a table or by storing safety copies of them. <p>Storing events writes WAL, which the slot retains too. That uses up the slot's headroom, which is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. Each pass over the slot therefore has a WAL budget. It is followed by another pass, which moves the slot past the WAL that the previous pass has written.
  */
 final class Rescue implements AutoCloseable {
 
-  /** The amount of its own WAL below which another pass to release it is not worthwhile. */
+  /** If a pass has written less WAL than this, another pass to release that WAL is not worthwhile. */
   private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
   /**
@@ -58,7 +56,7 @@ final class Rescue implements AutoCloseable {
   private final Replication replication;
   private final Copies copies;
 
-  /** The headroom that is left to the writers. */
+  /** The part of the headroom, in bytes, that the spill leaves for the writers' own WAL. */
   private long reserve;
 
   private boolean mayStream = true;

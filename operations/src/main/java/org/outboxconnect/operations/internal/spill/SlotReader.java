@@ -86,7 +86,7 @@ final class SlotReader implements AutoCloseable {
     return reached;
   }
 
-  /** Returns the next transaction with changes, or null when it has read up to an LSN. */
+  /** Returns the next committed transaction that has changes to store, or null once the slot has been read up to the LSN {@code until}. */
   Transactions.@Nullable Committed next(long until, Diagnosis whenIdle)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
     long idleSince = System.nanoTime();

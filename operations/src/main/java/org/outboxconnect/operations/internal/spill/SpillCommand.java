@@ -109,8 +109,7 @@ public final class SpillCommand extends Subcommand {
 
   /**
    * Warns that {@code --above auto} spills nothing while {@code max_slot_wal_keep_size} is
-   * unlimited. That is PostgreSQL's default, so the chart's scheduled run must not fail because of
-   * it.
+   * unlimited. That is PostgreSQL's default, so the run that the Helm chart schedules must not fail because of it.
    */
   private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
     context
@@ -194,7 +193,7 @@ public final class SpillCommand extends Subcommand {
         && isAuto()
         && retained <= threshold
         && !StalledSlot.isLost(context.database(), slot.name)) {
-      // Only warn while the slot is below the threshold. The chart schedules this command for every
+      // Only warn while the slot is below the threshold. The Helm chart schedules this command for every
       // connector, even for one whose slot can never be spilled.
       context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
       results.add(new Result(slot.name, "refused", 0, 0, retained));

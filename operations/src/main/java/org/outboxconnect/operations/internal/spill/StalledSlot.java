@@ -14,7 +14,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.postgresql.PGConnection;
 import org.postgresql.replication.PGReplicationStream;
 
-/** A slot that may be stalled: watches it, takes it from its reader, and releases its WAL. */
+/** Represents a slot that may be stalled. This class watches whether the slot advances, takes it over from the connector that reads it, and releases its WAL. */
 final class StalledSlot {
 
   private static final String OWN =
@@ -113,11 +113,9 @@ final class StalledSlot {
 
   /**
    * Whether the slot's reader is up to date or is reducing its lag. Returns false if that lag is
-   * about to invalidate the slot. The slot moves in steps, so only the lags just after two steps
-   * can be compared.
+   * about to invalidate the slot. The slot advances in steps, and its lag grows between them. The method therefore compares only lags that it has measured just after a step.
    *
-   * @param threshold the lag in bytes that needs no spill. It is negative if the command has none;
-   *     then sending spilled events also counts as catching up, although the slot stands still
+   * @param threshold the lag in bytes that needs no spill. It is negative if the command has no threshold. In that case, a connector that is sending spilled events also counts as catching up, although the slot stands still
    */
   boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
@@ -264,8 +262,7 @@ final class StalledSlot {
 
   /**
    * Makes PostgreSQL log its running transactions twice, so that {@code restart_lsn} can move past
-   * the transactions that have ended. Two records are needed, because it moves only to a
-   * running-transactions record before which none of them began.
+   * the transactions that have ended. Two records are needed, because {@code restart_lsn} moves to a running-transactions record only once PostgreSQL sees that no open transaction began before that record.
    */
   void logRunningTransactions() throws SQLException, InterruptedException {
     if (database.holds(
@@ -300,8 +297,7 @@ final class StalledSlot {
 
   /**
    * Moves {@code restart_lsn} as far as possible, by advancing the slot to its confirmed position.
-   * A reader moves it by only one record per confirmation, whereas this second pass moves it by all
-   * of them. The pass also removes the files that a failed reader has left on the server.
+   * While a reader streams the slot, {@code restart_lsn} moves by only one running-transactions record for each confirmation. Advancing the slot makes a second pass over the WAL, which moves it by all those records at once. That pass also removes the files that a failed reader has left on the server.
    */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {

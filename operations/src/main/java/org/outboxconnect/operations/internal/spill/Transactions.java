@@ -18,8 +18,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
  *
  * <p>With protocol version 1, the server writes a large transaction to its own disk until the
  * commit, even if it has no event. With version 2, it streams such a transaction in blocks before
- * the outcome is known, and each change names its subtransaction. This class keeps those changes
- * until then, in the form of version 1, which connectors read.
+ * the outcome is known, and each change names its subtransaction. This class reads version 2, and buffers the streamed changes until their transaction commits or rolls back. It converts them to the form of version 1, because that is what the connectors read.
  */
 final class Transactions implements AutoCloseable {
 
@@ -169,9 +168,7 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Discards the changes of a top-level transaction that was rolled back. It ignores the rollback
-   * of a subtransaction: the server omits that message for some large ones, so only the commit
-   * decides on subtransactions.
+   * Discards the changes of a top-level transaction that was rolled back. It ignores the rollback of a subtransaction, because the server omits that message for some large subtransactions. Instead, {@link #commit} asks the server which subtransactions were rolled back.
    */
   private void rollBack(long transaction, long subtransaction) throws IOException {
     Pending pending = subtransaction == transaction ? open.remove(transaction) : null;

@@ -30,8 +30,7 @@ final class Transfer {
   private final Tally tally;
 
   /**
-   * The last transaction that an earlier pass has stored. The slot sends it again if that spill was
-   * interrupted before it had confirmed it.
+   * The last transaction that an earlier pass has stored. The slot sends that transaction again if the earlier spill was interrupted before it had confirmed the transaction to the slot.
    */
   private final Identity spilledBefore;
 
@@ -40,7 +39,7 @@ final class Transfer {
   /**
    * Prepares one pass, and reads which transaction was spilled last.
    *
-   * @param store a connection that commits locally, so that no lock waits for a standby
+   * @param store the connection that stores the events. It has {@code synchronous_commit=local}, so that a commit never holds its locks while it waits for a standby
    */
   Transfer(
       Connection store, StalledSlot slot, SlotReader reader, Replication replication, Tally tally)

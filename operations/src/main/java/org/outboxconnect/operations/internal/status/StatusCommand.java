@@ -160,7 +160,7 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
-    // Beside an inbox, earlier releases overlooked such an outbox and exited with 0.
+    // Let the problems of a one-table outbox change the exit code, unless the database also has an inbox. That exception keeps the exit code compatible with earlier releases, which overlooked the outbox in such a database and exited with 0.
     if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
       report.promoteAdvice();
     }

@@ -52,8 +52,7 @@ final class StatusReport {
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
   /**
-   * An outbox whose writers are storing safety copies. This is not a finding: if the relay is
-   * behind, its delay is one already.
+   * An outbox whose writers are storing safety copies. This is not a finding, because if the relay is behind, its delay is already reported as a finding.
    */
   record CopiesRow(String outbox, Instant safetyCopiesSince) {}
 
@@ -110,7 +109,7 @@ final class StatusReport {
     List<String> of(String outbox) throws SQLException;
   }
 
-  /** Adds the causes that only one kind of store has to the findings of an outbox. */
+  /** Extends the findings of an outbox with causes that are specific to one kind of store, such as a PostgreSQL standby that holds back the slot. */
   interface Causes {
     List<Finding> explain(String outbox, List<Finding> found) throws SQLException;
   }
@@ -158,8 +157,7 @@ final class StatusReport {
   }
 
   /**
-   * Adds what only the monitor's rules find. It is advice, so that the exit code stays as in
-   * earlier releases.
+   * Adds the problems that the monitor's rules find and that this command has not found itself. They are reported as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
    *
    * @param hasOwnDelayLimit whether {@code --max-delay} replaces the monitor's threshold
    */

@@ -12,7 +12,7 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 
 /**
- * Finds the event that blocks a pending event. Its memory use grows only with the number of parked
+ * Finds the event that blocks a pending event, which is an undelivered event that is parked or waiting. Its memory use grows only with the number of parked
  * events.
  */
 final class Blockers {

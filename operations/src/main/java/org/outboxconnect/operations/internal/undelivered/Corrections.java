@@ -28,10 +28,10 @@ import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import picocli.CommandLine.Option;
 
-/** The mixin of the retry commands that corrects an event. */
+/** The options with which the retry commands correct an event, and the code that applies those corrections. */
 final class Corrections {
 
-  /** The parts of an {@link Envelope}, which is stored in the column payload. */
+  /** The parts of an {@link Envelope} that can be corrected. An event that names its own topic stores an envelope in the column payload, which wraps the event's value together with these parts. */
   private static final List<String> PARTS = List.of("topic", "partition", "key", "timestamp");
 
   private static final String CONTENT_TYPE = "content-type";

@@ -220,8 +220,7 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Change the aggregate ID of only one event at a time. Another polling relay can own the new
-      // ID, and would not begin with the first event.
+      // Change the aggregate ID of only one event at a time. The new ID can fall into a bucket of another polling relay, which might not begin with the first of the changed events and so could send them out of order.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

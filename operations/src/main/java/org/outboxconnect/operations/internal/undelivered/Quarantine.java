@@ -39,8 +39,8 @@ final class Quarantine {
   /**
    * One quarantined record.
    *
-   * @param key identifies the record and its duplicates; a retry that is quarantined has a new one
-   * @param id the event ID, or the key for a message that held no event
+   * @param key identifies the record and its duplicates. If a retried event is quarantined again, its new record has a new key
+   * @param id the event ID, or {@code key} for a logical decoding message that held no event
    * @param payload as the outbox stores it; null unless it was asked for
    */
   record Entry(
@@ -207,7 +207,7 @@ final class Quarantine {
   }
 
   /**
-   * Whether resolving these entries would leave a count in {@code outbox_status} without a record.
+   * Whether {@code outbox_status} counts quarantined events, although no unresolved record would remain in the topic after these entries are resolved.
    */
   boolean isClearedBy(List<Entry> entries) {
     return reported > 0 && entries.size() == pending.size();

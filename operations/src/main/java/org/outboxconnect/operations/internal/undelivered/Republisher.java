@@ -73,8 +73,7 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
 
   /**
    * Adapts the headers and the aggregate to a corrected topic or key. A new topic is added to the
-   * headers, so that the write function checks it. A producer's record joins the aggregate of its
-   * new topic and key, which decides its shard and its order.
+   * headers, so that the write function checks it. If the event stores a Kafka producer's record, as a send with {@code KafkaTemplate} does, its aggregate is derived from its topic and key. The event therefore moves to the aggregate of the new topic and key, and that aggregate decides its shard and its order.
    */
   private void follow(Envelope envelope, Map<String, String> event) throws SQLException {
     if (corrections.has("topic")) {

@@ -28,8 +28,7 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**
- * The mixin that proves that a waiting event would fail like a parked one. That is the case if the
- * two agree in everything that the violated rule reads.
+ * The option {@code --include-waiting} and its related options, which extend a selection of parked events to the waiting events that would provably fail in the same way. That is the case if a waiting event and a parked event agree in every property that the violated rule checks.
  */
 final class SameCause {
 
@@ -72,8 +71,7 @@ final class SameCause {
    * Returns a predicate that selects the filter's events, and the waiting events that have the same
    * faults. The predicate needs the events' content.
    *
-   * @param isDiscard if true, a polled event that nothing blocks is left to the relay, whose
-   *     settings may accept it by now
+   * @param isDiscard whether the events are to be discarded. If so, an event of a polling relay is selected only if a selected event blocks its aggregate. The others are left to the relay, whose current settings may accept them
    */
   Predicate<Pending> widen(CauseFilter filter, PendingEvents events, boolean isDiscard) {
     Set<String> blocked = new HashSet<>();
