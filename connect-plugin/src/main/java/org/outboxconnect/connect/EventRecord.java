@@ -17,7 +17,7 @@ import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
-/** The record of a polled event, with the receipt for its outcome. */
+/** The Connect record of a polled event. It carries a receipt, through which the task tells the polling loop ({@code Engine}) whether Kafka has acknowledged or refused the event. */
 final class EventRecord extends SourceRecord {
 
   static final EventInspector INSPECTOR =
@@ -39,8 +39,7 @@ final class EventRecord extends SourceRecord {
         }
 
         /**
-         * Predicts the partition only if the key is the aggregate ID, because the engine suspends a
-         * partition by aggregate ID.
+         * Predicts the partition only if the key is the aggregate ID, because the polling loop uses the aggregate ID to find the events that have to wait for an unavailable partition.
          */
         @Override
         public OptionalInt partition(SourceRecord record, int partitions) {

@@ -18,7 +18,7 @@ import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.store.Event;
 
-/** Queues the engine's messages in a task's gate, from which the task returns them to Connect. */
+/** Converts the messages of the polling loop ({@code Engine}) to records, and adds them to the task's {@code SendGate}. That gate is the queue from which the task returns records to Connect. */
 record GateSender(Delivery delivery, String table, boolean carriesBytes) implements Sender {
 
   @Override
@@ -33,7 +33,7 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // Decide once for each topic and refused aggregate, so that no message passes an earlier one.
+    // Look up each topic only once, and reuse an aggregate's first refusal for its later messages. If the answer changed within the list, a message could overtake an earlier one that was refused.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());

@@ -12,9 +12,7 @@ import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * Marks acknowledged events while Connect does not poll: when the task is paused, or its producer
- * is blocked. After a failure, only the next poll ends the session, because Connect may still be
- * sending records of its buckets. Once it has started, callers hold the task's lock.
+ * Marks acknowledged events as published while Connect does not poll, which happens when the task is paused or its producer is blocked. <p>If marking fails, this class keeps the failure for the next poll, which closes the database session. Closing the session earlier would release the task's buckets while Connect may still be sending their records. <p>After {@link #start}, callers must hold the task's lock.
  */
 final class IdleMarker {
 
@@ -36,7 +34,7 @@ final class IdleMarker {
         thread.scheduleWithFixedDelay(Daemons.repeatable(this::markIfIdle), 1, 1, TimeUnit.SECONDS);
   }
 
-  /** Switches to another engine, and forgets a failure of the previous one. */
+  /** Switches to another {@link Engine}, the polling loop of one database session, and forgets a failure of the previous engine. */
   void use(@Nullable Engine next) {
     engine = next;
     failure = null;

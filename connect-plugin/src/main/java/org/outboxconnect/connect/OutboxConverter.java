@@ -37,7 +37,7 @@ public final class OutboxConverter implements Converter, Versioned {
 
   /**
    * Converts a key or a value. For a value, it also consumes the headers in which the task has
-   * noted the payload's format and the original headers.
+   * noted the payload's format and the original headers. It then makes the event's trace context current for the send.
    */
   @Override
   public byte @Nullable [] fromConnectData(
@@ -46,7 +46,7 @@ public final class OutboxConverter implements Converter, Versioned {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }
     byte[] bytes = convertValue(topic, headers, schema, value);
-    WriterTrace.enter(headers); // no plugin is called between this one and the producer
+    WriterTrace.enter(headers); // this is the last plugin before the producer sends
     return bytes;
   }
 

@@ -150,8 +150,7 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Whether one of these tasks does not own its first bucket, whose number is the task's index. A
-   * store shows that only by granting the bucket, so a starting task can have to wait a second.
+   * Whether one of these tasks does not own its first bucket, whose number is the task's index. The only way to learn from a store that a bucket is free is to acquire it, so this method briefly does that. A task that starts at the same moment may have to wait a second for its bucket.
    *
    * @return empty if the store cannot be asked
    */

@@ -35,8 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One task of {@link PollingOutboxSource}. {@code commitRecord} comes from the producer's thread,
- * and {@code stop} may come from any, hence the locks.
+ * One task of {@link PollingOutboxSource}. For each database session, it runs an {@link Engine}, the polling loop that reads events and marks them as published. The task needs locks, because Connect calls {@code commitRecord} on the producer's thread, and may call {@code stop} on any thread.
  */
 public final class PollingOutboxTask extends SourceTask {
 
@@ -163,7 +162,7 @@ public final class PollingOutboxTask extends SourceTask {
     Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
     engine = opened;
     idleMarker.use(opened);
-    // Transient, because the tasks of a reconfigured connector restart one by one.
+    // Declare where this task sends events, which fails if another live relay has a different destination. That failure counts as transient, because the tasks of a reconfigured connector restart one by one.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;

@@ -15,8 +15,7 @@ public final class JdbcDriver {
   private JdbcDriver() {}
 
   /**
-   * Opens a connection. It reports a rejected token as a transient failure, because the next
-   * attempt has a new token.
+   * Opens a connection. If the login uses a token from an authentication plugin, a rejected token is reported as a transient failure, because the next attempt has a new token.
    */
   public static Connection connect(String url, Properties properties) throws SQLException {
     require();
@@ -27,7 +26,7 @@ public final class JdbcDriver {
       if (hasPlugin && String.valueOf(e.getSQLState()).startsWith("28")) {
         throw new RejectedToken(String.valueOf(e.getMessage()));
       } else if (hasPlugin && "99999".equals(e.getSQLState()) && e.getCause() != null) {
-        // The driver hides what the plugin has thrown, whose message could quote a secret.
+        // The driver hides the plugin's exception behind a generic error. Report only the class of that exception, because its message could quote a secret.
         throw new RejectedToken(e.getCause().getClass().getName());
       }
       throw e;
@@ -50,8 +49,7 @@ public final class JdbcDriver {
   }
 
   /**
-   * A failed login with an authentication plugin's token. It has no cause, because the innermost
-   * SQLSTATE decides whether the connection is retried.
+   * A failed login with an authentication plugin's token. The driver's exception is not attached as the cause: the innermost SQLSTATE decides whether the connection is retried, and that has to be this exception's transient 08001.
    */
   public static final class RejectedToken extends SQLException {
     private static final long serialVersionUID = 1L;

@@ -25,7 +25,7 @@ public final class MaskedErrors {
 
   private MaskedErrors() {}
 
-  /** Logs the errors of {@code database.*} keys, and repeats their hints on a literal key. */
+  /** Logs the errors of {@code database.*} keys, and repeats their hints on {@code connector.class}. That key has a literal value, so the worker does not mask its errors. */
   public static Config explain(Config result, Map<String, String> settings) {
     List<ConfigValue> values = new ArrayList<>(result.configValues());
     values.replaceAll(value -> withMissingProvider(value, settings));

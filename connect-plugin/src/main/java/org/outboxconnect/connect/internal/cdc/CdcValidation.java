@@ -95,8 +95,7 @@ public final class CdcValidation {
   }
 
   /**
-   * Replaces {@code park} with {@code fail} while the schema cannot store an event. Whoever deploys
-   * the connector may not know its version. {@link RecoveryWatch} restarts the task after the
+   * Replaces {@code on.violation=park} with {@code fail} while the outbox schema is too old to store a parked event. The setting is replaced instead of rejected, because whoever deploys the connector may not know the schema's version. {@link RecoveryWatch} restarts the task after the
    * migration.
    */
   static Map<String, String> withPossiblePolicy(Map<String, String> settings) {

@@ -5,11 +5,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code linger.ms} that applies only while a backlog drains. Without one, the producer sends a
+ * A {@code linger.ms} that applies only while a backlog drains. Without such a delay, the producer sends a
  * few records per request, which triples the broker's CPU time per event.
  *
- * <p>The producer sends its next request after it has reported the previous one's records, so
- * delaying that report fills the next request. A producer that is behind is never delayed.
+ * <p>The producer sends its next request only after it has reported the previous request's records through {@code commitRecord}. This class delays that call, so that more records collect for the next request. A producer that is behind is never delayed.
  */
 final class Linger {
 
@@ -20,8 +19,7 @@ final class Linger {
   static final int RECORDS = 1_500;
 
   /**
-   * The number of records that makes a poll large. After a large poll, a slow machine needs longer
-   * than the usual wait for the next one.
+   * The number of records that makes a poll large. The maximum delay is longer after a large poll, because a slow machine then needs more time to complete the next poll.
    */
   private static final int LARGE_POLL = 256;
 

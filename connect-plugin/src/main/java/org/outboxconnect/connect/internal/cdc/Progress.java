@@ -11,7 +11,7 @@ import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a task keeps across its sessions: what it has sent, its metrics, and what it has logged. */
+/** What a task keeps when it reconnects and begins a new {@link Session}: what it has sent, its metrics, and what it has logged. */
 final class Progress {
 
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
@@ -37,7 +37,7 @@ final class Progress {
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
   /**
-   * The position of the last record handed to the gate. That record is acknowledged by the time a
+   * The position of the last record handed to the task's send queue, the {@code SendGate}. That record is acknowledged by the time a
    * session begins.
    */
   Position sent = Position.NONE;

@@ -19,15 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fills a task's gate from one {@link Session} after another, and decides after each failure
- * whether to retry or to fail the task. It does no I/O of its own, and starts no thread.
+ * Reads records from the slot and adds them to the task's gate, the {@code SendGate} that queues them for Connect. It opens one {@link Session} per database connection, and decides after each failure whether to open another or to fail the task. It does no I/O of its own, and starts no thread.
  */
 final class Relay {
 
   private static final Logger LOG = LoggerFactory.getLogger(Relay.class);
   private static final Duration FIRST_BACKOFF = Duration.ofMillis(250);
 
-  /** The last step before the gate. */
+  /** Filters the records just before they are added to the gate. */
   interface Admission {
     /** Returns the records to send, in their order. The others count as delivered. */
     List<SourceRecord> admit(List<SourceRecord> records) throws InterruptedException;
@@ -56,7 +55,7 @@ final class Relay {
   void fillGate(Admission admission) throws InterruptedException {
     Session current = session;
     if (current == null) {
-      // Under exactly-once, the stored offset has to include the previous session's records.
+      // Reconnect only when Kafka has acknowledged the previous session's records. Under exactly-once, the stored offset from which the next session resumes has to include them.
       if (ticker.nanos() - nextAttempt >= 0 && lastReceipt.isAcknowledged()) {
         connect();
       } else {

@@ -88,7 +88,7 @@ final class RelaySource implements EventSource {
     return true;
   }
 
-  /** Omits a test event that would block all others. */
+  /** Returns the records to send. It omits a test event of {@code outboxctl} if the producer may be unable to write to its topic, because that event would block all others. It also notes each payload's format in the record's headers. */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
     List<SourceRecord> admitted = new ArrayList<>(records.size());
@@ -97,15 +97,14 @@ final class RelaySource implements EventSource {
         admitted.add(record);
       }
     }
-    if (!parks) { // under park, the rules have already needed these notes
+    if (!parks) { // under park, Triage has already noted the formats to check the guard's rules
       admitted.forEach(formats::note);
     }
     return admitted;
   }
 
   /**
-   * Detects that an SMT has sent an event to an unexpected topic. The relay itself learns of
-   * outcomes from the gate's receipts.
+   * Detects that an SMT has sent an event to an unexpected topic. The outcome is not passed on, because the relay learns it from the {@code Receipt} that the send queue returns for each batch.
    */
   @Override
   public void settled(

@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams from one server until anything fails. The next session may reach another server at the
+ * Streams the slot from one server, from connecting until anything fails. The next session may reach another server at the
  * same address, so nothing that was learned here is carried over.
  */
 final class Session implements AutoCloseable {
@@ -94,11 +94,9 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // This throws unless the slot is idle. Taking the spilled changes would end a session that
-    // reads it.
+    // Make sure that nobody is reading the slot; this call throws if the slot is in use. Below, takeSpilled makes this session the only reader of the spilled changes, which would end another session that is still streaming.
     store.slot().idlePosition();
-    // Restore the events that the slot has skipped first, because they precede all that it still
-    // has.
+    // First restore the events that the slot has skipped from their safety copies, because they precede all events that the slot still has.
     while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
@@ -124,7 +122,7 @@ final class Session implements AutoCloseable {
     ChangeStream changes = store.stream(origin);
     stream.set(changes);
     if (spills != null) {
-      // Without a session, so that the offsets of spilled changes are never confirmed.
+      // The offsets of spilled changes get an empty session ID, so that they are never confirmed to the slot.
       ChangeDecoder decoder =
           new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
       spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
@@ -147,7 +145,7 @@ final class Session implements AutoCloseable {
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // Under exactly-once, every session has begun at the stored offset, except beside a spill.
+      // Events were held after this offset. A session that began before the offset may have reordered them, so the offset is dropped and the slot repeats its events. Under exactly-once the offset is kept, because every session has begun at the stored offset, unless spilled changes were waiting while that offset was stored.
       case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
@@ -156,8 +154,7 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Returns the next records, and requests a heartbeat if one is due. The caller adds the records
-   * to the gate, and calls {@link #sent}. A task that is not polled writes no heartbeat.
+   * Returns the next records, and requests a heartbeat if one is due. The caller adds the records to the task's send queue, the {@code SendGate}, and calls {@link #sent}. A task that is not polled writes no heartbeat.
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
     store.throwIfShutDown();
@@ -175,12 +172,12 @@ final class Session implements AutoCloseable {
           ? requireNonNull(merge).next(checked.installationOfOutbox().keySet())
           : holding.next(requireNonNull(merge), checked);
     } catch (RuntimeException e) {
-      store.throwIfShutDown(); // that has closed the stream
+      store.throwIfShutDown(); // a shutdown closes the stream, so it may be the real cause
       throw e;
     }
   }
 
-  /** Gives the receipt for the last poll's records to all that wait for an acknowledgment. */
+  /** Passes on the receipt for the last poll's records, which shows when Kafka has acknowledged them. Fallback rows, heartbeats, held events and spilled changes all wait for that acknowledgment. */
   void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
       if (record instanceof Flag.FlaggedRecord flagged) {
@@ -197,9 +194,7 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Runs one round of periodic work: the check, the heartbeat and the settling of safety copies. A
-   * lock ends it early, because each step relies on those before it. Without heartbeats, writers
-   * start to store safety copies, and none of those is deleted.
+   * Runs one round of periodic work: it checks the database, writes a heartbeat, and settles safety copies, which means restoring or deleting them. If a step cannot get a lock, the round ends early, because each step relies on those before it. While no heartbeats are written, writers start to store safety copies, and none of those is deleted.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);

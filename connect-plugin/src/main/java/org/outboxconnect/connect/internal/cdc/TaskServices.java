@@ -14,9 +14,9 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
  * All that a {@link Relay} needs from outside. {@link CdcTask} supplies PostgreSQL, the worker and
- * the system's time; a simulation supplies its own.
+ * the system's time; the simulation in the tests supplies substitutes.
  *
- * @param storedOffset reads what Connect has stored, as {@link Position#NONE} if that is nothing
+ * @param storedOffset reads the offset that Connect has stored; {@link Position#NONE} if there is none
  * @param threads creates an executor with one thread, and the given name
  * @param parking null unless the policy is {@code park}
  */

@@ -13,8 +13,7 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates the part of Debezium's change events that the SMTs read, for fallback rows and for the
- * direct reader, so that the chain gives the same bytes.
+ * Creates change events in Debezium's format for fallback rows and for the direct reader. They contain only the fields that the SMTs read, which is enough for the SMTs to produce the same bytes as from Debezium's own events.
  */
 public final class ChangeEvents {
 
@@ -151,9 +150,7 @@ public final class ChangeEvents {
   }
 
   /**
-   * Returns the envelope that Debezium would have given an outbox if it had found the table.
-   * Debezium makes every column optional if it cannot find the table. If it did, this returns the
-   * same envelope.
+   * Returns the envelope, which is the schema of a change event, with an outbox's usual column definitions. Debezium makes every column optional if it cannot find the table, and this method undoes that. If Debezium has found the table, the envelope is returned unchanged.
    */
   public static Schema withOutboxColumns(Schema envelope) {
     Schema row = envelope.field("after").schema();

@@ -161,8 +161,7 @@ public final class ChangeInspector implements EventInspector {
   }
 
   /**
-   * Returns the envelope in the record's payload, or null if it has none. The result is also null
-   * until the task has noted the record's format.
+   * Returns the {@link Envelope} that wraps the payload of an event with an explicit topic, or null if the record has none. The result is also null until {@link PayloadFormats#note} has noted the record's format in its headers.
    */
   @SuppressWarnings("ReferenceEquality") // comparing records costs more than parsing one
   @Nullable Envelope envelopeOf(SourceRecord record) {

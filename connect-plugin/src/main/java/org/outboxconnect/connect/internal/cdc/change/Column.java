@@ -6,8 +6,7 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Debezium puts into a column's schema besides its type. A converter with schemas writes it
- * into each record, and the key's bytes select the partition, so every route must agree on it.
+ * What Debezium puts into a column's schema besides its type. A converter with schemas enabled writes this information into each record, including the key, whose bytes select the partition. It must therefore be the same whether an event comes from Debezium, from the direct reader or from a table.
  *
  * @param defaultSql the default expression, as the catalog prints it
  */

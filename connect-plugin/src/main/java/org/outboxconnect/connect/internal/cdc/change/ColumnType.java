@@ -29,7 +29,7 @@ public enum ColumnType {
   BIGINT,
   BYTEA,
 
-  /** No outbox column has another type. Its value is PostgreSQL's text, unlike Debezium's. */
+  /** Any other type, which none of an outbox's standard columns has. The value stays in PostgreSQL's text form, whereas Debezium would convert it. */
   OTHER;
 
   private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
@@ -126,7 +126,7 @@ public enum ColumnType {
     };
   }
 
-  /** Converts the text of a session that has the time zone UTC and hexadecimal bytes. */
+  /** Converts a value from PostgreSQL's text form. The text must come from a database session that uses the time zone UTC and prints {@code bytea} in hexadecimal. */
   public Object parse(String text) {
     return switch (this) {
       case TEXT, UUID, JSON, OTHER -> text;

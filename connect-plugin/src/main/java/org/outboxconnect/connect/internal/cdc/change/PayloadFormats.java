@@ -17,8 +17,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Notes in each record whether its event is binary or a tombstone, the CloudEvents source, and when
- * its timestamp expires. See {@link PayloadMarker}.
+ * Adds internal headers, called notes, to each record before the SMTs get it. They say whether the event is binary or a tombstone, what its CloudEvents source is, and when its timestamp expires. See {@link PayloadMarker}.
  */
 public final class PayloadFormats {
 
@@ -43,8 +42,7 @@ public final class PayloadFormats {
   }
 
   /**
-   * Adds the notes to the record's headers. Throws for an event that the connector's converter
-   * would publish as its stored text.
+   * Adds the notes to the record's headers. It throws for a binary event or a tombstone unless the connector has {@code OutboxConverter}, because another converter would publish the stored text instead of the real value.
    */
   public void note(SourceRecord record) {
     String headers = headersOf(record);
@@ -71,8 +69,7 @@ public final class PayloadFormats {
   }
 
   /**
-   * Returns the event's column {@code headers}. It can return null instead if that is known to name
-   * no format.
+   * Returns the event's column {@code headers}. For a logical decoding message that contains no format marker, it returns null without parsing the message.
    */
   private static @Nullable String headersOf(SourceRecord record) {
     if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {

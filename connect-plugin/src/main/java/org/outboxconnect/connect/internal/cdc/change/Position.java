@@ -38,7 +38,7 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String LAST_HELD = "outbox_held.";
 
   /**
-   * The session that has read a change.
+   * The {@code Session} that has read a change. A session lasts for one connection to the slot.
    *
    * @param source the slot and the publication
    * @param startLsn where the slot was when the session began
@@ -140,7 +140,7 @@ public final class Position extends AbstractMap<String, Object> {
         reader);
   }
 
-  /** The same position with another origin. It confirms at least that origin's start. */
+  /** Returns the same position with another origin. Its {@link #commitLsn}, which is what gets confirmed to the slot, is at least that origin's start LSN. */
   public Position from(Origin reader) {
     return new Position(given, transaction, lsn, type, rows, hasMessage, reader);
   }
@@ -189,8 +189,7 @@ public final class Position extends AbstractMap<String, Object> {
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
     }
-    // This is Debezium's own offset. Older versions do not number a row, but it is at least the
-    // first.
+    // The later offset was written by Debezium's own connector. Older versions of Debezium do not number the rows of an LSN, but their offset covers at least the first row.
     return INSERT.equals(later.type) && rows <= Math.max(1, number(later.given, DEBEZIUM_ROW));
   }
 
@@ -201,9 +200,9 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Notes, before Connect gets the record, which held events this offset relies on.
+   * Notes in the offset how many events have been held so far. Resuming at this offset skips those events in the slot, so it is safe only while the database has not lost them. Call it before Connect gets the record.
    *
-   * @param byInstallation the sequence number of the last event that was held
+   * @param byInstallation the sequence number of the last held event, for each installation (a schema in which the outbox migrations ran)
    */
   public void relyOnHeld(Map<String, Long> byInstallation) {
     lastHeld = byInstallation;

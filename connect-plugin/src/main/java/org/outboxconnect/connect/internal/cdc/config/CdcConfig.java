@@ -298,8 +298,7 @@ public final class CdcConfig {
   }
 
   /**
-   * The highest age that the acknowledged time in the database reaches while the relay is healthy.
-   * One heartbeat has to return through the slot, and the next one reports that.
+   * The highest age that the acknowledged time reaches while the relay is healthy. Each heartbeat stores that time in the database: it is the commit time up to which Kafka has acknowledged every record. The age spans two intervals, because one heartbeat has to return through the slot before the next heartbeat can report its time.
    */
   public Duration healthyAge() {
     Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);

@@ -34,7 +34,7 @@ public final class Chain {
     return smts.stream().anyMatch(smt -> smt.type().equals(MESSAGE));
   }
 
-  /** Whether another SMT, or a predicate, gets to see a message before it is converted. */
+  /** Whether another SMT, or a predicate, gets to see a logical decoding message before {@code OutboxMessage} converts it to a row. */
   public boolean needsRawMessages() {
     return readsMessages()
         && !(OWN_MESSAGE.contains(smts.get(0).setting("type", ""))
@@ -59,7 +59,7 @@ public final class Chain {
               "no SMT routes events to their topics",
               "copy the transforms and predicates of outbox-cdc.json"));
     }
-    // The guard and the headers read the same row, so their own order is free.
+    // Check the order of the SMTs. OutboxGuard and OutboxHeaders read the same row, so either may come first.
     int reached = 0;
     for (Plugin smt : smts.stream().filter(smt -> ORDER.contains(smt.type())).toList()) {
       int stage = ORDER.indexOf(smt.type().equals(HEADERS) ? GUARD : smt.type());

@@ -24,7 +24,7 @@ public final class DirectSettings {
               + "|retriable\\.restart\\.connector\\.wait\\.ms|slot\\.(max\\.retries|retry\\.delay\\.ms|failover)"
               + "|tombstones\\.on\\.delete|max\\.batch\\.size|max\\.queue\\.size\\.in\\.bytes");
 
-  /** Keys that Debezium reads without declaring them, and the connector's keys for that reader. */
+  /** Keys that Debezium reads without declaring them, and this connector's own keys that apply only when Debezium reads the slot. */
   private static final Pattern UNDECLARED =
       Pattern.compile(
           "(signal|notification|internal|snapshot|incremental|openlineage|post\\.processors|converters)(\\..*)?"

@@ -77,7 +77,7 @@ public final class OwnedSettings {
     settings.put("connector.class", CdcConfig.DEBEZIUM_CONNECTOR); // selects its service providers
     settings.merge(
         MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
-    // Debezium's heartbeats carry offsets that name no transaction, which Slot needs.
+    // Turn Debezium's own heartbeats off. Their offsets name no transaction, and the class Slot needs the transaction to verify a stored offset.
     settings.put(CdcConfig.HEARTBEAT_INTERVAL, "0");
     // Each reconnect has to repeat the checks, so the task retries and Debezium does not.
     settings.put("slot.max.retries", "0");

@@ -109,7 +109,7 @@ public record Problem(String key, String cause, String remedy) {
     return "%s: %s. [Hint: %s]".formatted(key, cause, remedy);
   }
 
-  /** Thrown by a failed check, which {@code RecoveryWatch} can see too. */
+  /** Thrown when a check finds a problem. {@code RecoveryWatch} runs the same checks, so it can restart the task once the problem is gone. */
   public static final class Blocked extends ConnectException {
     private static final long serialVersionUID = 1;
 

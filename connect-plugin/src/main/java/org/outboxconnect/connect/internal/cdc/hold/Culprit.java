@@ -12,7 +12,7 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
  */
 public record Culprit(String reason, boolean mayConcernTopic) {
 
-  /** An SMT has dropped the event after a probe. Only an operator retries it. */
+  /** An SMT has dropped the event after a trial run on a copy of the SMTs (see {@code ChainProbe}), and may have taken it for a duplicate. Only an operator retries such an event. */
   public static final Culprit DROPPED = new Culprit("dropped-after-probe", false);
 
   /** Kafka, an SMT or a converter has failed for the event, with an exception of this name. */

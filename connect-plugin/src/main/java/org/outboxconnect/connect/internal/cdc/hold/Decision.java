@@ -22,7 +22,7 @@ sealed interface Decision {
           new HeldStore.HoldReason(HeldState.QUEUED, "topic_unavailable"),
           "its partition has no leader, or too few in-sync replicas. [Hint: check the brokers, and the topic's min.insync.replicas]");
 
-  /** The event goes to the gate. */
+  /** The event goes to the task's send queue, and from there to Kafka. */
   record Send() implements Decision {}
 
   /**

@@ -6,16 +6,13 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 
 /**
- * What has happened to the held events since an offset was handed out. An offset skips the events
- * before it, so it is safe only while those that were held are still stored, and in their order.
+ * What has happened to the held events since an offset was handed out. Resuming at an offset skips all events before it, including those that were stored in {@code outbox_held} instead of being sent. That is safe only while the database still has those held events, in the right order.
  */
 public enum HeldSince {
   NOTHING,
 
   /**
-   * More or other events were stored. A session that began before Connect had stored the offset may
-   * have moved only some of an aggregate's events to the end, and then the slot has to repeat the
-   * rest.
+   * More or other events were stored. When the slot repeats an event that is already held, that event moves to the end of the table. A {@code Session} that began before Connect had stored the offset may have moved only some of an aggregate's events in this way. The slot then has to repeat the rest, to restore their order.
    */
   APPENDED,
 

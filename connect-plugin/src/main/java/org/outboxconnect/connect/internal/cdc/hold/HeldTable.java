@@ -8,8 +8,7 @@ import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
- * A session's view of one installation's held events. Every event has to be compared with them, so
- * a Bloom filter of their aggregates spares most events a query. Only the task's thread may use it.
+ * The held events of one installation (a schema in which the outbox migrations ran), as the current database connection sees them. For every new event, the task has to know whether its aggregate has held events. A Bloom filter of those aggregates answers that for most events without a query. Only the task's thread may use it.
  */
 final class HeldTable {
 

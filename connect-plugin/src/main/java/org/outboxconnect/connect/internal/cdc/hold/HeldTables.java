@@ -23,8 +23,7 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * The held events of every installation that the slot serves. It starts a pass over them whenever
- * an operator or a topic has changed something.
+ * The held events of every installation that the slot serves. An installation is a schema in which the outbox migrations ran. Whenever an operator has acted or a topic has become available, this class starts a pass, in which {@link Release} reads the held events page by page and sends those that can leave.
  */
 final class HeldTables {
 
@@ -110,7 +109,7 @@ final class HeldTables {
   }
 
   /**
-   * The discards of these events, by ID. Call it after {@link #heldAmong}, so that an event which
+   * Finds which of these events an operator has discarded, and returns the results by event ID. Call it after {@link #heldAmong}, so that an event which
    * an operator discards in between is found by one of the two.
    */
   Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)

@@ -21,8 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the policy {@code park}. It stores the events of a session that cannot be sent, with
- * the later events of their aggregates, and returns all others. Only the task's thread may use it.
+ * Implements the policy {@code park}. It stores the events that cannot be sent in {@code outbox_held}, with the later events of their aggregates, and returns all others. An instance lasts for one {@code Session}, which is one connection to the slot. Stored events leave in a <i>pass</i>, in which {@link Release} reads the table page by page. Only the task's thread may use it.
  *
  * <p><b>Durability.</b> The offset of any record lets the slot pass all events before it. So no
  * record leaves until the events that were stored before it are also on the standbys. A restore can
@@ -31,8 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Order.</b> Event 1 of an aggregate can be in flight when event 2 is stored. After a crash,
  * the slot repeats both. Event 1 is then stored behind event 2, because its aggregate is held, and
  * event 2 moves to the end when it is repeated. Between these steps the table has the wrong order,
- * so nothing is released until the session has <i>caught up</i> with all that earlier ones can have
- * read.
+ * so nothing is released until the session has <i>caught up</i> with everything that earlier sessions can have read.
  */
 public final class Holding {
 
@@ -46,7 +44,7 @@ public final class Holding {
   /** No record is pending, so the next ones come from the stream or from the table. */
   private record Ready() implements State {}
 
-  /** A page of held events has been returned, and has no receipt yet. */
+  /** A page of held events has been returned, but {@link #sent} has not yet supplied its {@link Receipt}, which shows when Kafka has acknowledged the page. */
   private record PageUnsent(Release release) implements State {}
 
   /** A page of held events is in flight. Nothing else is read until it is deleted. */
@@ -55,7 +53,7 @@ public final class Holding {
   /** Events were stored up to an LSN. The other records of their batch wait for the standbys. */
   private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
 
-  /** The rest of a batch can be sorted only when every earlier record is acknowledged. */
+  /** The {@link Sorter} can divide the rest of a batch into sendable and held events only when every earlier record is acknowledged. */
   private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
 
   private static final State READY = new Ready();
@@ -112,7 +110,7 @@ public final class Holding {
 
   /**
    * Returns the next records, which are either released events or events from the stream. If there
-   * are none, it returns after a short wait. The caller adds them to the gate, and calls {@link
+   * are none, it returns after a short wait. The caller adds them to the task's send queue, and calls {@link
    * #sent}.
    */
   public List<SourceRecord> next(Merge merge, Findings findings)
@@ -166,7 +164,7 @@ public final class Holding {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
-    // The receipt of an empty batch covers no more, and could not tell a page's records apart.
+    // Keep the previous receipt if this batch is empty. The new receipt would cover no further record, and could not show which records of the page in flight are acknowledged.
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
     }
@@ -258,7 +256,7 @@ public final class Holding {
   }
 
   /**
-   * Parks a record that has failed the task. The session ends, and the slot repeats a streamed one.
+   * Parks a record that has failed the task. The session then ends. If the record came from the slot, the slot delivers it again in the next session.
    */
   public void park(SourceRecord record, Culprit culprit) throws SQLException {
     Triage.Event event = parking.triage.eventOf(record);

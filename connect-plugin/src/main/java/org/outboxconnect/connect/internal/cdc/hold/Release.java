@@ -38,12 +38,11 @@ final class Release {
   private final Retries retries;
 
   /**
-   * The state of the current pass. A session begins with a pass, because anything may have changed
-   * before it.
+   * The state of the current pass. Each {@code Session}, which is one connection to the slot, begins with a pass, because anything may have changed before it.
    */
   private Pass pass = Pass.READING;
 
-  /** The unavailable topics whose first event this pass has marked. */
+  /** The topics with an unavailable partition for which this pass has already stored that reason in the first waiting event. */
   private final Set<String> explainedTopics = new HashSet<>();
 
   private boolean isFirstPass = true;
@@ -101,7 +100,7 @@ final class Release {
     return sent.stream().map(Sent::record).toList();
   }
 
-  /** Tells the delivery which events an earlier task may have probed, so that no drop loses one. */
+  /** Tells the {@code Delivery} which of these events an earlier task may have probed, that is, tried on a copy of the SMTs. An SMT could drop such an event as a duplicate, and the task then has to park it so that it is not lost. */
   private void noteRetried(List<Sent> page) throws SQLException {
     if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
       return;
@@ -168,8 +167,7 @@ final class Release {
   }
 
   /**
-   * Whether the session's first pass leaves an event to a second one, because it has failed an
-   * earlier task. The events behind it can then show that the fault is that event's own.
+   * Whether the session's first pass leaves an event to a second pass, because the event has failed an earlier task. The events behind it go first. If they are delivered and this event fails again, the fault is known to lie in the event itself.
    */
   private boolean defers(Triage.Event event) {
     boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
@@ -212,8 +210,7 @@ final class Release {
   }
 
   /**
-   * Ends the pass after its last page. No further page is needed, because any event that is stored
-   * after that one has to wait too.
+   * Ends the pass after its last page. No further page is needed, because any event that was stored after the last page was read has to wait too.
    */
   private void endPassIfAtLastPage() throws SQLException {
     if (pass == Pass.AT_LAST_PAGE) {

@@ -14,8 +14,7 @@ import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Probes the events of one table that are parked for a failure in an SMT or a converter, and finds
- * those to send again. An event stays parked until Kafka has it, so its alert does not flap.
+ * Retries the events of one table that are parked for a failure in an SMT or a converter. It first probes each event, which means trying it on a copy of the SMTs and converters, and returns the events that pass. An event stays parked until Kafka has it, so its alert does not flap.
  */
 final class Retries {
 
@@ -33,8 +32,7 @@ final class Retries {
   }
 
   /**
-   * Reloads the events that are parked after a failure. Doing that once per pass is enough: only a
-   * new session or an operator changes these events, and both start a pass.
+   * Reloads the events that are parked after a failure. Doing that once per pass of {@link Release} over the table is enough. These events change only when the task connects or an operator acts, and both start a pass.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {

@@ -20,9 +20,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  * the events that an operator has discarded, which the slot can repeat after a restart.
  *
  * <p>The slot repeats a streamed event after a crash, which corrects its order in the table; see
- * {@link Holding}. It does not repeat a fallback row, so nothing could correct an order that
- * involves one. Therefore no event is stored while a fallback row may be in flight, and a fallback
- * row is stored only when nothing is. The batch ends before such an event.
+ * {@link Holding}. The slot does not repeat a fallback row, so nothing could correct a wrong order that involves such a row. Therefore no event is stored while a fallback row may be in flight, and a fallback row is stored only when no record is in flight. The batch ends before an event that cannot be stored yet.
  */
 final class Sorter {
 
@@ -30,7 +28,7 @@ final class Sorter {
    * The parts of a batch.
    *
    * @param hasStored whether any event was stored
-   * @param storedFlags the flags of the fallback rows among the stored events
+   * @param storedFlags the entries in {@code outbox_fallback} of the fallback rows among the stored events
    * @param unsorted the rest, which has to wait until all earlier records are acknowledged
    */
   record Sorted(
@@ -56,7 +54,7 @@ final class Sorter {
    * Stores the events that have to wait.
    *
    * @param isAllAcknowledged whether no earlier record is in flight
-   * @param isPassAhead whether the session has yet to begin its first pass over the held events
+   * @param isPassAhead whether the session (the current connection to the slot) is still catching up with what earlier sessions have read, and so has not begun to release held events
    */
   Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged, boolean isPassAhead)
       throws SQLException {
@@ -66,7 +64,7 @@ final class Sorter {
     List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
-    // Once the session has caught up, it reads nothing that an earlier one can have held.
+    // Look for discarded events only until the session has caught up. After that, it reads no event that an earlier session can have held.
     Map<UUID, List<HeldStore.Discard>> discards =
         isPassAhead ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
@@ -76,8 +74,7 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      // While its aggregate is held, the store decides: a corrected event must move to its new
-      // place.
+      // Omit a discarded event here only if its aggregate has no held events. If it has some, HeldStore.append decides, because an event that an operator has corrected must move to its new place in the table.
       if (event != null
           && isDiscarded(event, discards)
           && !heldAggregates.containsKey(event.aggregateHash())) {

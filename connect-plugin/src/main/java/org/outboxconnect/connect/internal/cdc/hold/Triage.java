@@ -32,7 +32,7 @@ import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
-/** Applies the guard's rules in the task, and decides whether an event can be sent now. */
+/** Applies the rules of the SMT {@code OutboxGuard} already in the task, and decides whether an event can be sent now. */
 public final class Triage {
 
   /**
@@ -145,7 +145,7 @@ public final class Triage {
     return inspector.topic(event.change);
   }
 
-  /** Decides about an event as if its aggregate had no held one. */
+  /** Decides whether to send or hold an event, assuming that its aggregate has no held events. */
   Decision decide(Event event) {
     Decision decision = decideDespiteHeldTopic(event);
     boolean isTopicParked =
@@ -158,8 +158,7 @@ public final class Triage {
   }
 
   /**
-   * Decides like {@link #decide}, but ignores that the topic is held. It is for an event on which
-   * the end of that hold may depend.
+   * Decides like {@link #decide}, but ignores that the topic is held. Use it for an event that may have to be delivered before the hold on its topic can end.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {

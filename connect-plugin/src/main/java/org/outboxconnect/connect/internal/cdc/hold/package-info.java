@@ -1,6 +1,5 @@
 /**
- * The second stage, under the policy {@code park}: it decides for each event whether it is sent or
- * stored, and releases the stored ones that can leave.
+ * Implements the policy {@code park}. For each event from the package {@code read}, it decides whether the event is sent or stored in {@code outbox_held}. It also releases the stored events that can leave.
  */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.hold;

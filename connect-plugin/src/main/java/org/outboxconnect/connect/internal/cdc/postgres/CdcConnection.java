@@ -36,7 +36,7 @@ public final class CdcConnection implements AutoCloseable {
           .with("TimeZone", "UTC");
 
   /**
-   * Finds the schemas that have an installation. The query checks the function's owner, because any
+   * Finds the installations, which are the schemas in which the outbox migrations ran. The query checks the function's owner, because any
    * role could create a function with this name.
    */
   private static final String INSTALLATIONS =
@@ -113,7 +113,7 @@ public final class CdcConnection implements AutoCloseable {
    */
   synchronized void findInstallations() throws SQLException {
     List<String> found = query(INSTALLATIONS, row -> row.getString(1));
-    if (!found.equals(installations)) { // comparing a list with itself is free
+    if (!found.equals(installations)) { // callers compare an unchanged instance for free
       installations = found;
     }
   }

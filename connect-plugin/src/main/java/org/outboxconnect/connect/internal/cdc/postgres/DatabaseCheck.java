@@ -28,8 +28,7 @@ public final class DatabaseCheck {
       "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_hold'";
 
   /**
-   * Builds the statements that add {@code created_at} to a publication's column lists. The outer
-   * row stands in for the columns that PostgreSQL 14 does not have.
+   * Builds the statements that add {@code created_at} to a publication's column lists. In PostgreSQL 14, {@code pg_publication_tables} lacks the columns {@code attnames} and {@code rowfilter}. These names then resolve to the nulls of the outer row, so the query stays valid.
    */
   private static final String ADD_CREATED_AT =
       """
@@ -49,7 +48,7 @@ public final class DatabaseCheck {
 
   private final Map<String, String> installationOfOutbox = new HashMap<>();
 
-  /** The installations that have a table in the publication. */
+  /** The installations (schemas in which the outbox migrations ran) that have a table in the publication. */
   private final Set<String> activeInstallations = new LinkedHashSet<>();
 
   private final List<String> heartbeatInstallations = new ArrayList<>();
@@ -68,7 +67,7 @@ public final class DatabaseCheck {
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
-      CdcConnection.tryReplication(config); // managed services grant it through a role of their own
+      CdcConnection.tryReplication(config); // managed services grant replication through a role
     }
     DatabaseCheck findings = new DatabaseCheck();
     database.findInstallations();

@@ -25,15 +25,14 @@ import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
-/** Reads {@code outbox_fallback}, and the flagged rows as change events. */
+/** Reads fallback rows as change events. It finds them through their flags: a flag is a row of {@code outbox_fallback} that marks an outbox row as a fallback row. */
 final class PostgresFallbackStore implements FallbackStore {
 
   private static final int FLAGS_PER_QUERY = 512;
 
   /**
    * Reads the current moment and whether there may be flags. It has no row if the slot is inactive.
-   * The subquery reads the LSN before the flags are looked for. Neither a table's size nor a
-   * volatile function depends on the statement's earlier snapshot.
+   * The subquery reads the LSN before the flags are looked for. The statement's snapshot is older than that LSN, but no flag is missed: the test uses either a table's size or a volatile function, and neither depends on that snapshot.
    */
   private static final String OBSERVE =
       """

@@ -15,8 +15,7 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Calls the SQL functions of one installation's {@code outbox_held}. They call a sequence number a
- * {@code place}.
+ * Calls the SQL functions for the table {@code outbox_held} of one installation, which is a schema in which the outbox migrations ran. In those functions, an event's sequence number is named {@code place}.
  */
 record PostgresHeldStore(
     CdcConnection database,

@@ -27,9 +27,7 @@ import org.slf4j.LoggerFactory;
  * Checks that the stream still carries the rows of each outbox. Heartbeats cannot show that,
  * because they pass through another table.
  *
- * <p>Each round samples the outboxes, and ends when a later heartbeat has been read. An outbox gets
- * a probe if its sequence has moved by more than the rows that arrived, or if rows are waiting to
- * be marked, and no later row has arrived. A probe that is missing after the next round is lost.
+ * <p>The check runs in rounds. Each round samples the outboxes, and ends when a later heartbeat has been read. An outbox is in doubt if its sequence has moved by more than the number of rows that arrived, or if retained rows are waiting to be marked as published. It then gets a probe, unless a later row of that outbox has arrived. A probe that is still missing after the next round counts as lost.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */
@@ -38,7 +36,7 @@ final class PostgresProbes implements Probes {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresProbes.class);
   private static final int MAX_CACHED = 10_000;
 
-  /** What this session has read from one table. */
+  /** What the current stream has read from one table. */
   private static final class Reads {
     volatile long lsn;
     long commitMicros;
@@ -173,7 +171,7 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     long inserts = sample.lastPosition - reads.lastPosition;
     boolean isUnexplained = inserts < 0 || inserts > reads.rowsInRound;
-    // A busy outbox proves itself in the next round. A silent one is probed at once.
+    // If inserts are unexplained but some rows have arrived, wait for the next round, in which a later row can show that the outbox is decoded. If no row has arrived, probe at once.
     boolean isDue =
         reads.lsn < Math.max(reads.dueLsn, sample.dueLsn)
             || (isUnexplained && reads.rowsInRound == 0);
@@ -224,8 +222,7 @@ final class PostgresProbes implements Probes {
   }
 
   /**
-   * Records a confirmation with what has been read. Returns false if this installation is not
-   * probed.
+   * Records in the database that the relay is confirming an LSN, together with the LSN of the newest row that it has read from each outbox. Returns false, and records nothing, if the outboxes in the schema {@code installation} are not probed.
    */
   boolean recordReads(String installation, long confirmedLsn) throws SQLException {
     List<Sample> samples = samplesByInstallation.get(installation);

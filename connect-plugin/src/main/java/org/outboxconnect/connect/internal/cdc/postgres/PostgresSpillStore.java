@@ -36,9 +36,9 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
       """;
 
   /**
-   * Tells each installation whether it may spill the slot.
+   * Records whether {@code outboxctl spill} may be used on the slot. It does so in each installation, which is a schema in which the outbox migrations ran.
    *
-   * @param session the session that becomes the only reader; null leaves the reader unchanged
+   * @param session the ID of the {@code Session} (one connection to the slot) that becomes the only reader of the spilled changes; null leaves the reader unchanged
    * @return empty if the schema is older than V19
    */
   static Optional<SpillStore> declare(

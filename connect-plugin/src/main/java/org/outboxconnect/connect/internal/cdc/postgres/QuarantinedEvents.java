@@ -18,8 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the events that do not fit their quarantine records. The guard calls it before it sends
- * one.
+ * Stores an invalid event in the database if its record for the quarantine topic cannot hold all of it. {@code OutboxGuard} calls this class before it passes such a record on.
  */
 public final class QuarantinedEvents {
 
@@ -34,8 +33,7 @@ public final class QuarantinedEvents {
   }
 
   /**
-   * Stores an event. It opens its own connection, because the session that has read the event may
-   * have ended.
+   * Stores an event. It opens its own connection, because the task's connections may have been closed since the event was read.
    */
   public void keep(CapturedRow row) {
     for (int attempt = 1; ; attempt++) {

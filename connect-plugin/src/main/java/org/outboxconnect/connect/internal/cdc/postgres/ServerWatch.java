@@ -11,14 +11,14 @@ import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
- * Closes a session's stream when the server shuts down, even if Connect does not poll because the
+ * Closes the task's replication stream when the server shuts down, even if Connect does not poll because the
  * connector is paused or Kafka is unavailable. A shutdown ends ordinary connections at once, but
  * then waits until each stream is either confirmed to its end or closed.
  *
  * <p>It also closes a stream that the server has given up after {@code wal_sender_timeout}. If the
  * network has dropped that connection silently, the reader takes it for an idle one.
  *
- * <p>Otherwise the stream stays open. An inactive slot would be subject to {@code
+ * <p>In all other cases the stream stays open, even while Connect does not poll. Closing it would make the slot inactive, and so subject to {@code
  * idle_replication_slot_timeout}.
  */
 final class ServerWatch implements AutoCloseable {

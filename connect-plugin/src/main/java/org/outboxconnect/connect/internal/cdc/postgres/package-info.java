@@ -1,4 +1,4 @@
-/** The SQL behind the interfaces of {@code store}. It decides nothing about order. */
+/** Implements the interfaces of the package {@code store} with SQL. It makes no decision about the order of events. */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.postgres;
 

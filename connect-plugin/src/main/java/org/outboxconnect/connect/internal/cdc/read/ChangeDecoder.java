@@ -39,7 +39,7 @@ public final class ChangeDecoder {
   /**
    * Returns null unless the message is an insert, or a logical decoding message for an outbox.
    *
-   * @param lsn from the message's frame
+   * @param lsn the message's LSN, which the replication protocol sends outside these bytes
    */
   public @Nullable SourceRecord decode(ByteBuffer bytes, long lsn) throws SQLException {
     try {

@@ -43,8 +43,7 @@ final class ChangeFilter {
    * What is known about the changes that have one schema.
    *
    * @param envelope the schema that the chain gets
-   * @param copyIn the transaction in which the table was a copy of an outbox, or 0. It can become
-   *     an outbox later without a change to its schema
+   * @param copyIn the ID of the transaction in which the table was found to be only a backup or an archive of an outbox, or 0. That result applies only to this transaction, because the table can become an outbox later without a change to its schema
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
@@ -145,7 +144,7 @@ final class ChangeFilter {
     if (position.commitMicros() > window.untilMicros) {
       return null;
     }
-    // Converted here, because the rules, the send gate and the SMT would each parse it.
+    // Convert the message to a row once, here. If it stayed a message, Triage, SendGate and the SMT OutboxMessage would each have to parse it.
     Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
     if (event.isPresent()) {
       return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));

@@ -24,9 +24,7 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Merges flagged rows into the stream. A row is due before every change that was written after it.
- * A later event of its aggregate is written only after the row's commit, so a query that starts
- * after that change was written sees the flag. One query therefore covers a whole backlog.
+ * Merges fallback rows into the stream of changes. Each fallback row has a flag, which is its entry in {@code outbox_fallback}. <p>A fallback row is due, that is, it has to be sent, before every change that was written after it. A later event of the same aggregate is written only after the row has committed. A query that starts after a change was written therefore sees every flag that matters to that change, so one query covers a whole backlog.
  */
 public final class FallbackRows {
 
@@ -58,7 +56,7 @@ public final class FallbackRows {
   /** Whether rows must be sent before this change. */
   boolean areDueBefore(Position change) throws SQLException {
     long lsn = change.lsn();
-    // Its own transaction may have flags too. Overlooking one of those only causes a duplicate.
+    // Query again if the change has committed since the last query, because its own transaction may have written flags too. Overlooking one of those flags only causes a duplicate.
     boolean committedSinceQuery =
         change.commitMicros() >= queriedAt.micros()
             && change.transactionId() != queriedForTransaction;
@@ -123,7 +121,7 @@ public final class FallbackRows {
     }
     rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
     sentCommittedBefore = queriedAt.lsn();
-    // The others were resent, polled or deleted in the meantime.
+    // Delete the flags for which no unpublished row was found. Those rows were resent, polled or deleted in the meantime.
     store.delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
     return due.stream()
         .filter(rows::containsKey)

@@ -18,11 +18,9 @@ import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * Turns a session's changes and fallback rows into one ordered sequence of records.
+ * Turns the slot's changes and the fallback rows into one ordered sequence of records. An instance lasts for one {@code Session}, which is one connection to the slot.
  *
- * <p>A fallback row is in no stream, but has to arrive before the later events of its aggregate. So
- * a change waits while a row is due before it. It also drops what an earlier session has delivered,
- * and what is not an event.
+ * <p>A fallback row is in no stream, but has to arrive before the later events of its aggregate. A change therefore waits until the fallback rows that were written before it have been returned. This class also drops the changes that an earlier session has delivered, and those that are not events.
  */
 public final class Merge {
 
@@ -95,7 +93,7 @@ public final class Merge {
     }
   }
 
-  /** The offset for a record that has none, once every record so far is returned or stored. */
+  /** Returns the position of the previous record, as the offset for a record that has no position of its own. Use it only when every record so far has been passed on for sending or stored as held. */
   public Position previous() {
     return previous;
   }

@@ -8,8 +8,7 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * The flags of the fallback rows that a task has sent or held, until they can be deleted. It
- * outlives a session, because an acknowledgment can arrive after that has failed.
+ * The flags of the fallback rows that a task has sent or held, until they can be deleted. A flag is a row's entry in {@code outbox_fallback}. This object outlives a {@code Session}, which is one connection to the slot, because Kafka's acknowledgment can arrive after the session has failed.
  */
 public final class SentFlags {
 

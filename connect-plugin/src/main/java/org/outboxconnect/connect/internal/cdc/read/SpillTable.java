@@ -36,12 +36,11 @@ public final class SpillTable {
     } else if (stored.isFrom(config) && deleteBefore(stored)) {
       return stored;
     }
-    // An offset in the slot does not prove that the spilled changes were sent. And once they are
-    // repeated, all that follow them must be, or held events would change places.
+    // Use no offset, so that everything is sent again. An offset that points into the slot does not prove that the spilled changes were sent. Once the spilled changes are repeated, all later changes must be repeated too, or the held events would end up in the wrong order.
     return Position.NONE;
   }
 
-  /** Whether a session has found spilled changes beside the stored offset. */
+  /** Whether spilled changes were waiting when a {@code Session} (one connection to the slot) began with the offset that is still stored. Such an offset may not cover those changes. */
   public boolean isOffsetStale() {
     return store.state().isOffsetStale();
   }

@@ -22,9 +22,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * A stream that begins with the spilled changes, so that they are filtered, merged with fallback
  * rows and parked like all others.
  *
- * <p>It reads them only when the slot has yielded a change, which proves that no spill can add any
- * before that one. The slot's changes wait until the last spilled one is deleted, so a later
- * session never repeats a change without those that follow it.
+ * <p>It reads the spilled changes only after the slot has yielded its first change. That proves that no spill can add further changes before that first change. The slot's changes then wait until the last spilled change is deleted, so that after a reconnect the task never repeats a change without those that follow it. <p>Spilled changes are read in pages. A page is deleted when its {@link Receipt} shows that Kafka has acknowledged it.
  */
 public final class SpilledStream implements ChangeStream {
 

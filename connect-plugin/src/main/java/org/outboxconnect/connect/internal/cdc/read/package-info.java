@@ -1,5 +1,5 @@
 /**
- * The first stage: it merges spilled changes, the slot's changes and fallback rows into one ordered
+ * The first stage of the CDC relay: it merges spilled changes, the slot's changes and fallback rows into one ordered
  * sequence of records.
  *
  * <p>Keeping fallback rows in order costs one query per batch while the relay is caught up, and

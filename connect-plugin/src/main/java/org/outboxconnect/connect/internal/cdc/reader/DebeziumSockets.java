@@ -24,7 +24,7 @@ public final class DebeziumSockets implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DebeziumSockets.class);
 
-  // The driver's properties. It creates the factory by name, and passes them to it.
+  // The names of JDBC driver properties. The driver creates the socket factory from its class name, and passes the properties to that factory.
   private static final String FACTORY = "socketFactory";
   private static final String OWNER = "outboxSocketOwner";
   private static final String ORIGINAL_FACTORY = "outboxOriginalSocketFactory";

@@ -101,7 +101,7 @@ public final class DebeziumStream implements ChangeStream {
     UnrelatedTables unrelated = new UnrelatedTables(database, config);
     Map<String, String> settings = config.forDebezium();
     settings.put("table.exclude.list", unrelated.find());
-    // Debezium runs no statement of ours on its replication connection. The user's options win.
+    // Pass our session settings as startup options, because Debezium runs no statement of ours on its replication connection. The user's options come last, so they take precedence.
     settings.remove("database.options");
     settings.put(
         "driver.options",

@@ -66,7 +66,7 @@ public final class DirectStream implements ChangeStream {
     this.idleNanos = config.idleWait().toNanos();
     long timeout = watched(this::prepare);
     this.stream = watched(() -> replicate(config));
-    // Connect does not poll while it is paused or Kafka is slow, and the server would disconnect.
+    // Send status updates from a timer. Connect does not poll while it is paused or Kafka is slow, and without updates the server would disconnect.
     long interval =
         Math.min(
             config.statusInterval().toMillis(), timeout == 0 ? Long.MAX_VALUE : timeout / 4 + 1);
@@ -79,8 +79,7 @@ public final class DirectStream implements ChangeStream {
   public static ChangeStream start(CdcConfig config, Catalog catalog, Position.Origin origin)
       throws SQLException {
     Properties properties = config.driverProperties();
-    // The driver takes a timeout in the middle of a message for an empty socket, and would go on
-    // to misread the rest.
+    // Turn the socket timeout off. If it expired in the middle of a message, the driver would assume that the socket is empty, and would then misread the rest of the message.
     properties.setProperty("socketTimeout", "0");
     if (FastPath.sharesClassLoader("org.postgresql.Driver")) {
       properties.putIfAbsent("socketFactory", PeekingSocketFactory.class.getName());

@@ -76,7 +76,7 @@ public final class FastPath {
     settings.put("sourceinfo.struct.maker", PACKAGE + "SampledLag");
     settings.put("poll.interval.ms", "1"); // Debezium still sleeps after five empty reads
     settings.put(
-        "max.queue.size", String.valueOf(Integer.MAX_VALUE)); // the hand-over has the limits
+        "max.queue.size", String.valueOf(Integer.MAX_VALUE)); // HandOver enforces the limits
     settings.put("max.queue.size.in.bytes", "0");
     return Class.forName(PACKAGE + "WakingTask")
         .asSubclass(SourceTask.class)

@@ -70,8 +70,7 @@ final class UnrelatedTables {
   }
 
   /**
-   * Ends the session if a published table has taken an excluded name. The next session reads its
-   * changes again, because no later change has been handed over.
+   * Throws if a published table has taken an excluded name, which makes the task reconnect with a new exclude list. The slot then repeats that table's changes, because no later change has been handed to Connect.
    */
   void verify(Moment moment) throws SQLException {
     if (publishesAllTables

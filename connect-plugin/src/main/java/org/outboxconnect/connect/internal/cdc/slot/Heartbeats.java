@@ -10,9 +10,7 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Says when a session's next heartbeat is due. Each carries the time of the newest earlier one up
- * to which Kafka has acknowledged every record, so that {@code outbox_status} need not wait for an
- * offset flush.
+ * Says when the relay's next heartbeat is due. Each heartbeat carries the <i>acknowledged time</i>: the commit time of the newest earlier heartbeat up to which Kafka has acknowledged every record. That lets {@code outbox_status} show the relay's progress without waiting for Connect's offset flush.
  */
 public final class Heartbeats {
 

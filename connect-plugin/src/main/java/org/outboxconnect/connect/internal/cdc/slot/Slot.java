@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides where a session resumes.
+ * Decides where streaming resumes at the start of a {@code Session}, which is one connection to the slot.
  *
  * <p>The slot always has every undelivered event, but also delivered ones: it trails the offset
  * that Connect stores, and a crash rewinds it. That offset can suppress those duplicates, but after
@@ -27,8 +27,7 @@ public final class Slot {
 
   /**
    * Matches the SQLSTATEs of an exceeded limit: temporary files, disk, memory, program limits and
-   * cancellation. A peek stores whole transactions, so it would fail on every retry, whereas
-   * streaming stores nothing.
+   * cancellation. Verifying an offset peeks into the slot, which makes the server store whole transactions. A peek that exceeds a limit would do so on every retry, so the session continues without it. Streaming is not affected, because it stores nothing.
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
@@ -83,7 +82,7 @@ public final class Slot {
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
         && stored.commitLsn() < confirmed) {
-      // For this connector's own offsets, the database's record of confirmations shows the same.
+      // The slot is ahead of Debezium's offset, so events may have been skipped. This connector's own offsets need no such test, because the database records their confirmations and detects the gap from that record.
       store.reportGap(
           "slot \"%s\" is at %s, beyond the stored offset %s"
               .formatted(
@@ -95,12 +94,9 @@ public final class Slot {
   }
 
   /**
-   * Moves the slot past the last spilled transaction, if it still has that one. The spill was then
-   * interrupted before it had confirmed, or a crash has undone its confirmation. Without the proof
-   * or the standbys, the slot keeps its position, which causes duplicates.
+   * Moves the slot past the last spilled transaction, if the slot still contains that transaction. That happens when the spill was interrupted before it had advanced the slot, or when a crash has undone the advance. The slot keeps its position if it cannot be proven to contain the transaction, or if the standbys do not have the spilled events yet. That causes duplicates.
    *
-   * <p>A task that parks waits for the standbys instead. Repeated events change their order among
-   * the held ones until all are repeated, and a later session would move the slot past the rest.
+   * <p>A task that parks waits for the standbys instead of accepting the duplicates. A repeated event moves to the end of the held events, so their order is wrong until all have been repeated. A later session could move the slot past the remaining events before that.
    */
   public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
     Position last = spills.lastSpilled();

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies a change's {@code source} from the previous one if only their LSNs differ, as within a
- * transaction. Building and validating each takes a fifth of Debezium's thread.
+ * transaction. Building and validating a new {@code source} struct for every change takes a fifth of the time of Debezium's thread.
  */
 final class SourceCopies {
 

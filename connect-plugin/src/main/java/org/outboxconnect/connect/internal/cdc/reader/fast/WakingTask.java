@@ -36,7 +36,7 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Registers the hand-over as Debezium's queue. It does not use a service manifest, which every
+   * Registers the {@link HandOver} as Debezium's queue. It does not use a service manifest, which every
    * Debezium connector of the folder would load.
    */
   @Override
@@ -75,7 +75,7 @@ public final class WakingTask extends PostgresConnectorTask {
   @Override
   public List<SourceRecord> doPoll() throws InterruptedException {
     boolean hasFailed = getErrorHandler().map(ErrorHandler::getProducerThrowable).isPresent();
-    return hasFailed ? super.doPoll() : handOver.take(idleMillis); // Debezium's poll throws it
+    return hasFailed ? super.doPoll() : handOver.take(idleMillis); // super throws the failure
   }
 
   /**
