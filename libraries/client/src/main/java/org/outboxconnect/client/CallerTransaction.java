@@ -29,7 +29,7 @@ final class CallerTransaction {
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
     if (!Backend.of(connection).abortsTransactions()) {
-      return; // MySQL's driver would ask the server, which refuses the insert anyway
+      return; // skip isReadOnly: MySQL's driver asks the server, which refuses the insert anyway
     }
     if (connection.isReadOnly()) {
       throw refused(what, "is read-only", READ_ONLY_HINT);

@@ -143,7 +143,7 @@ final class EventColumns {
     return ids.length;
   }
 
-  /** The arguments of PostgreSQL's write function. See {@link Envelope#TOPIC_MEMBER}. */
+  /** The arguments of PostgreSQL's write function. The headers of an event with an explicit topic get an extra member, which makes the function check that topic. See {@link Envelope#TOPIC_MEMBER}. */
   List<String[]> arguments() {
     String[] given = headers.clone();
     for (int i = 0; i < given.length; i++) {

@@ -39,13 +39,12 @@ final class FunctionWrites implements PostgresWrites {
       "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
 
   /**
-   * An extra result column for the array form, which says whether the role may call the row form. A
-   * DBA may have granted only the array form.
+   * An extra result column for {@link #ARRAY_FORM}, which says whether the role may also call the overload for one event, {@link #ROW_FORM}. A DBA may have granted only the array form.
    */
   private static final String MAY_CALL_ROW_FORM =
       ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
 
-  /** How a single event is written. The row form costs the server less. */
+  /** How a single event is written. The write function has two overloads: the row form takes the values of one event, and the array form takes one array per column. The row form costs the server less. */
   private enum SingleEvents {
     UNDECIDED,
     ROW_FORM,
@@ -100,7 +99,7 @@ final class FunctionWrites implements PostgresWrites {
 
   /**
    * Whether the row form can write these events. It takes a single event, but not JSON with an
-   * explicit topic, because only the array form measures that text as it is given.
+   * explicit topic, because only the array form measures the size of such a payload on the text as it is given.
    */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1

@@ -44,8 +44,7 @@ final class HandlerScope {
   }
 
   /**
-   * Calls the handler with a guarded connection. Outside PostgreSQL, a deadlock or a failed append
-   * that it has caught ends the transaction, and whatever it writes afterwards must not commit.
+   * Calls the handler with a guarded connection. It throws if the transaction has ended inside the handler. Outside PostgreSQL, a deadlock or a failed append ends the transaction even if the handler catches the exception, and whatever the handler writes afterwards must not commit.
    */
   static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
       throws SQLException, X {

@@ -37,7 +37,7 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
     }
   }
 
-  /** The event as it is published, except that the reference is not known yet. */
+  /** Returns the event as it will be published, but with an empty payload. The reference to the uploaded payload takes that place later. */
   static OutboxEvent placeholder(OutboxEvent event) {
     Map<String, String> headers = new LinkedHashMap<>(event.headers());
     headers.put(EventPayload.CONTENT_TYPE, PayloadReference.CONTENT_TYPE);

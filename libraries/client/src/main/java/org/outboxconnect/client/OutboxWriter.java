@@ -92,8 +92,7 @@ public final class OutboxWriter {
   }
 
   /**
-   * Returns a copy of this writer that does not take PostgreSQL's locks of some aggregates. Use it
-   * in an inner transaction whose caller holds those locks, for which it would wait forever.
+   * Returns a copy of this writer that does not take PostgreSQL's locks of some aggregates. Use it in an inner transaction whose caller already holds those locks. If the inner transaction tried to take them, it would wait forever.
    *
    * @param isHeld whether the caller holds the lock of the aggregate with this type and ID
    */
@@ -287,8 +286,7 @@ public final class OutboxWriter {
      * <p>This has Debezium's guarantees and no more: <b>an event is lost if no usable replication
      * slot exists until it is delivered</b>. Binary payloads, tombstones and explicit topics are
      * refused with {@link InvalidEventException}, and {@link #build} refuses {@link
-     * OutboxMode#WAL_MESSAGE}. A write to a full installation's own table fails, whereas a table
-     * that a full installation has adopted is accepted.
+     * OutboxMode#WAL_MESSAGE}. A write to a full installation's own table fails. A write to an adopted table is accepted; that is a table of yours whose inserts a trigger forwards to a full installation.
      */
     public Builder oneTable() {
       isOneTable = true;

@@ -13,7 +13,7 @@ import org.outboxconnect.client.internal.jsonb.JsonbText;
  * @param maxBytes the limit of a payload in the outbox
  * @param large null if there is no payload store
  * @param isJsonb whether the database reformats JSON, as PostgreSQL does
- * @param maxStoredBytes the limit of a store on the payload's text, in which bytes are Base64
+ * @param maxStoredBytes the database's own limit on the payload's stored text, in which a binary payload is Base64
  */
 record PayloadRules(
     int maxBytes,
@@ -55,7 +55,7 @@ record PayloadRules(
             ? valueBytes
             : valueBytes + Text.utf8Length(EventColumns.stored(event, ""));
     long limit = Math.min(maxBytes, event.isJson() ? maxStoredBytes : maxStoredBytes / 4 * 3);
-    if (event.original() != null) { // its consumers would not understand a reference
+    if (event.original() != null) { // consumers of OutboxProducer's records cannot read a reference
       if (bytes > limit) {
         throw new EventFault(
             "the record has %d bytes with its key and headers, more than the limit of %d"

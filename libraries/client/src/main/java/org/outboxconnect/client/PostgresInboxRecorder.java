@@ -29,8 +29,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs. The INSERT of no rows fails if the key is missing, which the
-  // inbox_record of V5 would not notice. That function tries a plain insert first, at the cost of
+  // Records a list of IDs. The CTE needs_key inserts no rows, but fails if the table lacks its primary key. The function inbox_record of schema version V5 would not notice that. That function tries a plain insert first, at the cost of
   // one subtransaction per call and of dead rows for the IDs that sort before the first duplicate.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(

@@ -57,9 +57,7 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Inserts a single row, and returns whether it was new. Rows are not batched: when InnoDB undoes
-   * an insert, for a later duplicate in the statement or for a savepoint, it locks the gap until
-   * the handler commits, and other consumers would wait.
+   * Inserts a single row, and returns whether it was new. Rows are not batched, because InnoDB would then have to undo inserts, either for a later duplicate in the statement or for a savepoint. An undone insert locks the gap in the index until the handler commits, and other consumers would wait for that lock.
    */
   private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
     return sql.insertIfAbsent(

@@ -16,9 +16,7 @@ final class SqlRefusal {
   private SqlRefusal() {}
 
   /**
-   * Rolls back, also on a handler's connection, and returns a sentence about what it has confirmed.
-   * A JTA transaction refuses the rollback. Its pool may also ignore {@code abort}, so the driver's
-   * own connection is aborted, and the commit then fails.
+   * Rolls back, also on a handler's connection, and returns a sentence for the error message that says what has happened to the transaction. If the rollback is refused, as in a JTA transaction, this aborts the connection so that the commit fails. It aborts the driver's own connection, because a pool may ignore {@code abort}.
    */
   static String rollBack(Connection connection) {
     Connection unguarded = HandlerConnection.unguarded(connection);

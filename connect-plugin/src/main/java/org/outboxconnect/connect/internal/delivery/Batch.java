@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * The result of a poll, which follows Connect's progress through it. Connect transforms and sends
+ * The list of records that a poll returns. Its iterator tracks how far Connect has got in the list. Connect transforms and sends
  * each record before it asks for the next one, and leaves a batch unfinished only when the task
  * fails. It does not tell the task about that failure, and does not call {@code poll} again.
  */
@@ -44,8 +44,7 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Notes a refusal, which ends the batch if it is an outage. Each further send could wait for
-   * metadata, and would arrive out of order if the outage ended meanwhile.
+   * Notes that a record was refused. If the cause is an outage, the batch ends early. If it continued, each further send could block while waiting for metadata, and its record would overtake the refused one if the outage ended meanwhile.
    */
   void refused(Refusal latest) {
     refusal = latest;

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries records on a {@link ChainCopy}, in a thread that it can abandon. It keeps that copy until
+ * Tries records on a {@link ChainCopy}, a second instance of the connector's SMTs and converters. Such a trial is called a probe, and runs in a thread that this class can abandon. It keeps that copy until
  * the task stops, because closing an SMT can close what all its instances share. Only a copy that
  * hangs is replaced. Thread-safe.
  */
@@ -137,7 +137,7 @@ final class ChainCopies implements ChainProbe {
       copy.configure();
       soFar.accept(HANGS);
       Diagnosis first = attempt(copy, record);
-      // A plugin can hide a broken connection behind an exception of its own, the first time.
+      // Try a second time before blaming the record. On the first attempt, a plugin can hide a broken connection behind an exception of its own.
       soFar.accept(first.kind() == Kind.REPEATED ? attempt(copy, record) : first);
     } catch (Exception | LinkageError e) {
       LOG.warn("Cannot copy the SMTs and converters to try an event: {}", diagnosisOf(e).cause());

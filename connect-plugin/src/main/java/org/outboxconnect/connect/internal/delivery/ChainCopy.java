@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * New instances of a connector's SMTs and converters, on which a record is tried without being
- * sent. Connect does not show a task their exceptions, and a real retry can fail the task. A
+ * sent. The copy is needed because Connect does not show a task the exceptions of the real instances, and because a real retry can fail the task. A
  * converter that only the worker's properties name is unknown to the task, and is left out.
  */
 final class ChainCopy implements AutoCloseable {
@@ -157,7 +157,7 @@ final class ChainCopy implements AutoCloseable {
     Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);
     if (!plugin.getName().matches("(org\\.outboxconnect|io\\.debezium)\\..*")
         && Stream.of(plugin.getMethods()).anyMatch(m -> m.getName().equals("withPluginMetrics"))) {
-      // It could fail for every record without the metrics that only the worker supplies.
+      // Do not copy a third-party plugin that uses plugin metrics. Only the worker can supply those metrics, and without them the copy could fail for every record.
       throw new InstantiationException(type);
     }
     Thread.currentThread().setContextClassLoader(plugin.getClassLoader());

@@ -4,7 +4,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the last record that Connect has taken as it was before the SMTs. Only that record can
+ * Keeps a copy of the last record that Connect has taken, so that changes which the SMTs make to that record can be undone. Only that record can
  * be diagnosed or parked, because an event that Kafka may refuse is the last one in flight.
  */
 final class ChainInput {
@@ -15,7 +15,7 @@ final class ChainInput {
   private volatile @Nullable Taken last;
 
   /**
-   * Copies records only if the chain has foreign SMTs, because our own leave their input unchanged.
+   * Copies records only if the chain has third-party SMTs, because our own SMTs leave their input unchanged.
    */
   ChainInput(boolean hasForeignSmts) {
     this.hasForeignSmts = hasForeignSmts;

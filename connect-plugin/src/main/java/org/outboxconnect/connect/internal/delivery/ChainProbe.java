@@ -4,7 +4,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 
-/** Tries a record on the connector's SMTs and converters, without sending it. */
+/** Tries a record on the connector's SMTs and converters, without sending it. Such a trial is called a probe here; it is unrelated to the CDC relay's probe rows. */
 public interface ChainProbe {
 
   /** The setting of both connectors that turns these probes off. */
@@ -15,8 +15,7 @@ public interface ChainProbe {
       "Whether the task passes a failed event through a second instance of each SMT and converter, to name the exception and to learn when a retry can succeed. Turn it off if a plugin has side effects, or allows only one instance.";
 
   /**
-   * Tries a record, and returns how it fails. It blocks for at most ten seconds, after waiting as
-   * long for another probe.
+   * Tries a record, and returns how it fails. It waits up to ten seconds for another probe to finish, and then up to ten seconds for its own.
    */
   Diagnosis diagnose(SourceRecord record);
 

@@ -96,8 +96,7 @@ final class ConnectWorker {
       return;
     }
     double count = taskErrors.value(SKIPPED);
-    // Every version drops the record of a task that it cancels during retries, and removes the
-    // count.
+    // If Connect cancels a task while it is retrying a record, every version of Connect drops that record and removes the metric of skipped records. A missing or lower count therefore also means that the record was skipped.
     isCancelled |=
         (Double.isNaN(count) && countsSkipped)
             || count < skippedRecords
@@ -159,8 +158,7 @@ final class ConnectWorker {
 
   /**
    * Takes the cause for a record that {@code commitRecord} reports without metadata. On the task's
-   * thread, that record has not reached the broker. Without the producer's error, only a small
-   * record that the broker has refused counts as an outage.
+   * thread, that record has not reached the broker. Without the interceptor, the producer's error is unknown. The refusal then counts as an outage only if it came from the broker and the record is too small to have been refused for its size.
    */
   Refusal takeRefusal(boolean isSmall) {
     Refusal refusal =
@@ -176,13 +174,13 @@ final class ConnectWorker {
    * Whether Connect has closed the producer, which it does when it has given up waiting for a task.
    */
   boolean hasClosedProducer() {
-    // The metrics are the weaker evidence, because a predecessor that closes late removes them too.
+    // Prefer what the interceptor has seen. Missing metrics are weaker evidence, because the previous task's producer also removes them if it closes late.
     return link != null ? link.isClosed() : hadMetrics && Double.isNaN(metrics.errors());
   }
 
   /**
    * Whether the task's thread is blocked in a send to a topic that the producer does not know.
-   * Without the interceptor, nothing documented shows that.
+   * It inspects the thread's stack, because without the interceptor no documented API shows that state.
    */
   boolean isWaitingForMetadata() {
     return hasFrame(frame -> frame.getMethodName().equals("waitOnMetadata"));

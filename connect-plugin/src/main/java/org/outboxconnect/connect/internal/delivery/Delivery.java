@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a relay's records to Kafka. A task passes it Connect's four calls, {@link #poll}, {@link
- * #commitRecord}, {@link #commit} and {@link #stop}, and it calls the {@link EventSource} back.
+ * #commitRecord}, {@link #commit} and {@link #stop}, and it calls the {@link EventSource} back. <p>A <i>suspect</i> is an event at which an earlier task has failed. To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link ChainProbe}.
  */
 public final class Delivery {
 
@@ -102,7 +102,7 @@ public final class Delivery {
     outside.timers().repeat(REPORT_SECONDS, outside.feedback()::write);
   }
 
-  /** Whether every record goes to its expected topic. A task that parks fails otherwise. */
+  /** Whether every record goes to its expected topic. That is always assumed for a CDC task that parks, because such a task fails if an SMT chooses another topic. */
   private boolean knowsTopics() {
     return source.resends()
         ? connector.transforms().isEmpty()
@@ -160,7 +160,7 @@ public final class Delivery {
     return outside.feedback();
   }
 
-  /** Whether another event should go before this one, because its failure would prove nothing. */
+  /** Whether this event is a suspect that should let another event go first. Until some event has been delivered, a new failure would not show whether the suspect itself is at fault. */
   public boolean isPremature(SourceRecord record) {
     return isSuspect(record)
         && Policy.isPremature(inspector.nameOf(record), supervisor.history(), deliveries.passed());
@@ -190,11 +190,7 @@ public final class Delivery {
   }
 
   /**
-   * Whether a topic may be held, so that the task has to ask Kafka about it. With SMTs, only a
-   * topic that has stopped an earlier task is known to be a record's final topic. Without them, one
-   * such topic makes the task ask about all, because the history has room only for some. A task
-   * that uses transactions also asks about all, because no restart can take a record out of a
-   * transaction.
+   * Whether a topic may be held, so that the task has to ask Kafka about it. If the connector has SMTs, they may change a record's topic. The task then asks only about topics that have stopped an earlier task, because only those are known to be final topics. <p>Without SMTs, the task asks about all topics once any topic has stopped an earlier task, because the history has room for only some topics. It also asks about all topics if it uses transactions, because no restart can take a record out of a transaction.
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
@@ -248,8 +244,7 @@ public final class Delivery {
   }
 
   /**
-   * Settles a record that Connect is done with. Nothing else settles one that has reached the
-   * producer.
+   * Records the outcome of a record that Connect is done with. This is the only way in which a record that has reached the producer stops being in flight.
    *
    * @param metadata null if Kafka has refused the record, or an SMT has dropped it
    */

@@ -38,7 +38,7 @@ public interface EventInspector {
   /** The event's ID, for log and error messages. */
   String eventId(SourceRecord record);
 
-  /** The event's topic and ID, by which the policy identifies it. */
+  /** The event's topic and ID, by which the failure handling ({@code Policy}) identifies the event. */
   default Suspects.Event nameOf(SourceRecord record) {
     return new Suspects.Event(topic(record), eventId(record));
   }

@@ -10,7 +10,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 public interface EventSource {
 
   /**
-   * Adds records to the gate, and returns whether the gate may release some. It can wait briefly.
+   * Adds records to the {@link SendGate}, the queue from which they go to Connect, and returns whether the gate may release some. It can wait briefly.
    */
   boolean fillGate() throws InterruptedException;
 
@@ -29,18 +29,18 @@ public interface EventSource {
   Parking parkingOf(SourceRecord record);
 
   /**
-   * Parks the event at which the task has failed. If it cannot, the successor fails again.
+   * Parks the event at which the task has failed. If parking fails, the restarted task fails at the same event again.
    *
-   * @param isInChain false if Kafka has refused it
+   * @param isInChain true if an SMT, a converter or the producer has failed; false if Kafka has refused the event
    */
   void park(SourceRecord record, String cause, boolean isInChain);
 
   /**
-   * Parks an event that an SMT has dropped after a probe, and holds only its aggregate. A relay
+   * Parks an event that an SMT has dropped after a trial run (see {@link ChainProbe}), and holds only its aggregate. A relay
    * that {@link #resends} never gets this call, because it parks every event that stays dropped.
    */
   default void parkDropped(SourceRecord record) {}
 
-  /** The end of the error message about a record that Kafka has refused while it was alone. */
+  /** The end of the error message about a record that Kafka has refused after the gate had sent it alone, without any later record. */
   String remedyAfterRefusal();
 }

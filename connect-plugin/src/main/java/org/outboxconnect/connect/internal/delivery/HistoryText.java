@@ -17,9 +17,7 @@ import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 /**
  * Converts between a {@link History} and a {@link RestartRequest}.
  *
- * <p>During an upgrade, a connector and its tasks can be of different releases. So the history
- * takes the place of the topics in a request whose topics earlier tasks ignore, and which earlier
- * connectors pass on unchanged. Its items are separated by commas: {@code history}, the failures,
+ * <p>During an upgrade, a connector and its tasks can be of different releases. The history is therefore stored in the request's field {@code topics}. For the reasons that these requests give, tasks of earlier releases ignore that field, and connectors of earlier releases pass it on unchanged. <p>The field's items are separated by commas: the word {@code history}, the number of failures,
  * and then {@code diagnosed-EVENT}, {@code suspect-TOPIC-EVENT} or {@code
  * FAULT-MILLIS-REPLICAS-TOPIC}.
  */
@@ -36,7 +34,7 @@ final class HistoryText {
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
   /**
-   * How long the suspects of a request count. They have to expire, because the request stays until
+   * How long the suspects of a request count. Suspects are the events at which earlier tasks have failed. They have to expire, because the request stays until
    * the connector restarts.
    */
   private static final long SUSPECT_MILLIS = 600_000;
@@ -44,8 +42,7 @@ final class HistoryText {
   private static final int MAX_SUSPECTS = 50;
 
   /**
-   * The length limit of the history's text. Together with the windows, the request has to fit a
-   * notification.
+   * The length limit of the history's text. The request also carries the topics' windows (their limits on bytes in flight), and has to fit into a PostgreSQL notification.
    */
   private static final int MAX_CHARACTERS = 3_500;
 

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 
 /**
- * The records that the {@link SendGate} has released and that have no outcome yet. A settled record
- * is removed at once, because an earlier one can stay in the producer for hours. Not thread-safe.
+ * The records that the {@link SendGate} has released and that have no outcome yet. A record is removed as soon as it has an outcome. It does not wait for earlier records, because those can stay in the producer for hours. Not thread-safe.
  */
 final class InFlight {
 

@@ -6,8 +6,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.History;
 
 /**
- * The undelivered events that a probe or a diagnosis has passed through the SMTs. An SMT that drops
- * duplicates can have recorded such an event as seen, so its drop proves nothing. Thread-safe.
+ * The undelivered events that a {@link ChainProbe} has passed through the SMTs as a trial. An SMT that drops duplicates may have recorded such an event as seen. If an SMT later drops the event, the task therefore cannot assume that it was meant to be filtered out. Thread-safe.
  */
 final class ProbedEvents {
 

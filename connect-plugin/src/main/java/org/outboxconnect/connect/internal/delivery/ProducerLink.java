@@ -10,8 +10,7 @@ import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
  * What {@code OutboxInterceptor} learns from a task's producer. Connect gives a task no access to
- * its producer, and the worker may give all producers one client ID. But it creates the task and
- * then its producer on the same thread, so the task leaves a {@link Claim} there; see
+ * its producer, and the worker may give all producers one client ID. But Connect creates the task and then its producer on the same thread. The task therefore leaves a {@link Claim} in a thread-local variable, where the producer's interceptor finds it; see
  * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 public final class ProducerLink implements AutoCloseable {
@@ -115,8 +114,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Takes the error that {@code commitRecord} is about. The producer's thread calls interceptors
-   * before the callback. If {@code send} itself fails, it calls them afterwards.
+   * Takes the error that {@code commitRecord} is about. On its own thread, the producer calls interceptors before the callback, so the error is already known. If {@code send} itself fails on the task's thread, the producer calls interceptors after the callback. The returned refusal is then unexplained until {@link #failed} supplies its error.
    */
   Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {

@@ -5,8 +5,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the {@link SendGate} gives for a batch of records: the only way to learn that Kafka has
- * them. A receipt also covers all earlier events, and a record that an SMT has dropped counts as
+ * Shows whether Kafka has acknowledged a batch of records. The {@link SendGate} returns a receipt for each batch that is added to it, and there is no other way to learn that Kafka has the records. A receipt also covers all earlier events, and a record that an SMT has dropped counts as
  * acknowledged. Thread-safe.
  */
 public final class Receipt {
@@ -57,7 +56,7 @@ public final class Receipt {
     return gate == null || gate.await(this::isBatchAcknowledged, maxMillis);
   }
 
-  /** The receipt that ends with one record of the batch; for any other record, this one. */
+  /** Returns a receipt that covers the records only up to and including the given one. If that record is not in the batch, it returns this receipt. */
   @SuppressWarnings("ReferenceEquality") // two records can be equal
   public Receipt upTo(SourceRecord record) {
     for (int i = 0; i < batch.size(); i++) {

@@ -15,7 +15,7 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 
 /**
  * Copies records deeply. An SMT should not change its input, but some do. Without a copy, the task
- * would store and probe the changed event, and each retry would change it once more.
+ * would store the changed event and use it for trial runs of the SMTs, and each retry would change it once more.
  */
 final class RecordCopies {
 
@@ -41,8 +41,7 @@ final class RecordCopies {
   }
 
   /**
-   * Undoes the changes to a record, with a copy from before them. The record keeps its identity, by
-   * which the gate and the relays know it.
+   * Undoes the changes to a record, using a copy that was made before them. The record is restored in place, because the {@link SendGate} and the relays recognize it by object identity.
    */
   static void restore(SourceRecord record, SourceRecord copy) {
     restoreContent(record.key(), copy.key());

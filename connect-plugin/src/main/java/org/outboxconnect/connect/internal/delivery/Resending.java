@@ -34,7 +34,7 @@ final class Resending {
   }
 
   /**
-   * Returns the schedule for an answer, which ends after a minute. A lost answer costs at most
+   * Returns the schedule for a {@link RestartAnswer}, with which a restarted task reports that it has started. The schedule ends after a minute. A lost answer costs at most
    * another restart.
    */
   static Resending ofAnswer(Ticker ticker) {

@@ -6,8 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells a connector that Connect has started some of the tasks that it has restarted. Earlier
- * releases ignore it.
+ * The message with which restarted tasks tell their connector that Connect has started them. Connectors of earlier releases ignore it.
  *
  * @param requestMillis the time of the request in the tasks' settings, or 0 without one
  * @param restartId the restart's ID in the tasks' settings, or 0 if a connector of 0.7.0 has

@@ -21,10 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries a task's request for a restart to its connector, and its successor's answer. Only a
+ * Carries a task's request for a restart to its connector, and the answer with which the restarted task reports that it has started. Only a
  * restart gives a task a new producer, only the connector can cause one, and the two may run on
  * different workers. They share the database, so each message is a PostgreSQL notification. The
- * connector ignores those of other roles.
+ * connector ignores notifications from other database roles.
  */
 public final class RestartChannel implements AutoCloseable {
 
@@ -41,8 +41,7 @@ public final class RestartChannel implements AutoCloseable {
   private static final int REPLY_SECONDS = 2;
 
   /**
-   * The prefix of the reply that lets a sender stop repeating its message. A standing request gets
-   * it only after the tasks have answered, because the connector's worker can die before that.
+   * The prefix of the reply that lets a sender stop repeating its message. A standing request, which is one that is repeated until the tasks have restarted, gets this reply only after the tasks have answered. The sender has to keep repeating it until then, because the connector's worker can die first.
    * Release 0.7.0 replies at once.
    */
   private static final String RECEIVED = "received ";

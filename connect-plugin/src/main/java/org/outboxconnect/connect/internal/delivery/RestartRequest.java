@@ -9,8 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a task tells its successor. It reaches the connector as text, and the successor as a task
- * setting.
+ * A task's request to be restarted, with what it wants to tell the task that replaces it, its successor. The request reaches the connector as text, and the successor as a task setting.
  *
  * @param atMillis the time of the request. It makes each request a new configuration, which is what
  *     restarts a task
@@ -33,7 +32,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
       Pattern.compile(
           "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
-  /** The last item of a request that stands. Earlier releases pass it on, and ignore it. */
+  /** The last item in {@code topics} of a standing request, which is repeated until the restarted tasks answer. Earlier releases pass this item on, and ignore it. */
   private static final String STANDS = ",until-answered";
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");

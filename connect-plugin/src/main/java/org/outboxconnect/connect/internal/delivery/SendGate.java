@@ -26,8 +26,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * record that its topic might refuse is therefore sent alone: no later record follows until its own
  * outcome is known. It waits for the earlier ones, except for stalled records that are unrelated to
  * it; see {@link Neighbours}. A topic can also have a window, which limits its bytes in flight and
- * with them the producer's batches. Records never change places, because Connect commits offsets in
- * the order of sending.
+ * with them the producer's batches. Records never change places, because Connect commits offsets in the order of sending. <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i> until it is <i>settled</i>, which means that its outcome is known.
  *
  * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
  */
@@ -82,7 +81,7 @@ public final class SendGate {
     limits.assumeNothing(facts);
   }
 
-  /** Also sends these records alone, and the next ones of topics that have refused a record. */
+  /** Makes the gate send further records alone: those that match {@code suspects}, and the next records of the topics that have refused a record. */
   synchronized void isolate(Predicate<SourceRecord> suspects, List<String> refusingTopics) {
     isSuspect = suspects;
     limits.distrust(refusingTopics);
@@ -176,7 +175,7 @@ public final class SendGate {
    * is the only one of its poll.
    */
   synchronized List<SourceRecord> release() {
-    // The end of the first poll shows whether the worker uses transactions.
+    // Limit the size of a poll if it becomes a Kafka transaction. The first poll is always limited, because only its end shows whether the worker uses transactions.
     boolean isLimited = enabled && (transactional || polls == 1);
     long maxBytes = isLimited ? budget.bytes(ticker.nanos()) : Long.MAX_VALUE;
     long bytes = 0;
@@ -298,7 +297,7 @@ public final class SendGate {
     return isRefused ? alone.record : null;
   }
 
-  /** Whether the record is in flight, and no earlier event that is related to it. */
+  /** Whether the record is in flight, and no related earlier event is. {@link Neighbours} decides which events are related. */
   synchronized boolean isFirstAmongRelated(SourceRecord record) {
     Entry entry = inFlight.get(record);
     return enabled && entry != null && hasNoRelatedBefore(entry);

@@ -14,7 +14,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
-/** Hands the records of a poll to Connect, and follows each until it has an outcome. */
+/** Hands the records of a poll to Connect, and follows each until it has an outcome. The records come from the {@link SendGate}, which sends a record alone if it might fail. A probe is a trial run of a record on a {@link ChainProbe}. */
 final class Sending implements Batch.Follower {
 
   /**
@@ -38,7 +38,7 @@ final class Sending implements Batch.Follower {
   private final Ticker ticker;
   private final long startNanos;
 
-  /** The producer's errors before a record that is sent alone; otherwise NaN. */
+  /** The producer's error count just before a record was sent alone; NaN if the last batch was not such a record. */
   private double errorsBefore = Double.NaN;
 
   private volatile ProducerLink.@Nullable Refused refusedAlone;
@@ -84,8 +84,7 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Asks the policy what to do with a record that the gate has released alone, as it does with
-   * every suspect.
+   * Asks the {@code Policy} what to do with a record that the gate has released alone. That includes every suspect, which is an event at which an earlier task has failed.
    */
   private Action beforeSending(SourceRecord alone) {
     long seconds = TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - startNanos);
@@ -146,10 +145,10 @@ final class Sending implements Batch.Follower {
       return Refusal.CANCELLED;
     }
     Suspects.Event event = inspector.nameOf(record);
-    // All topics would wait for the same timeout again.
+    // If the topic's last event failed on an unreachable service, reuse that diagnosis. A new probe would make all topics wait for the same timeout again.
     Diagnosis diagnosis =
         deliveries.unreachableServiceOf(event.topic()).orElseGet(() -> chain.diagnose(record));
-    // An automatic retry of a parked event has to count, whatever the rest of its topic does.
+    // An automatic retry of a parked event has to count as a failed attempt, whatever happens to the other events of its topic.
     if (source.parkingOf(record) == Observation.Parking.REPEATED) {
       return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
     }

@@ -20,7 +20,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * Measures for how long the oldest record has been in the producer, and asks Kafka why. It counts a
  * long wait as a publish error, and decides nothing. Neither the pause that a quota imposes nor the
- * time that a record spends in the SMTs and converters is a stall. For one thread at a time.
+ * time that a record spends in the SMTs and converters is a stall. Only one thread at a time may use it.
  */
 @SuppressWarnings("ReferenceEquality") // a record that is sent again is equal
 final class StallMeter {
@@ -149,7 +149,7 @@ final class StallMeter {
   }
 
   /**
-   * Describes the topics, but only after a background probe has shown that the brokers answer.
+   * Asks Kafka to describe the topics, but only after a test request in the background (the field {@code probe}) has shown that the brokers answer.
    * Describing them would block for a long time while the brokers are unreachable.
    */
   private void askKafka(Set<String> inFlight, @Nullable String blockedIn) {
@@ -162,13 +162,13 @@ final class StallMeter {
     boolean hasAnswered = last != null && !last.isCompletedExceptionally();
     if (hasAnswered) {
       Set<String> names = new HashSet<>(inFlight);
-      names.addAll(faultsIn(before).keySet()); // their healthy partitions' records come and go too
+      names.addAll(faultsIn(before).keySet()); // a faulty topic may have no record in flight just now
       if (blockedIn != null) {
         names.add(blockedIn);
       }
       answers = topics.describe(names);
     }
-    // Healthy topics come and go, so only the others count.
+    // Restart the timer that measures how long Kafka's answers have stayed the same. Only faulty topics are compared, because the set of healthy topics in flight changes all the time.
     if (!hasAnswered || !faultsIn(answers).equals(faultsIn(before))) {
       steady = new Wait();
     }

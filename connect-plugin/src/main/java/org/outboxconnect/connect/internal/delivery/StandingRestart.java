@@ -138,7 +138,7 @@ public final class StandingRestart {
   }
 
   /**
-   * Restarts the tasks with the last request's history.
+   * Restarts the tasks, and passes them the last {@link RestartRequest}, which carries what earlier tasks have found.
    *
    * @param stands whether to repeat that until they have answered
    */
@@ -177,7 +177,7 @@ public final class StandingRestart {
         unanswered = null;
       }
     } else if (answer.restartId() >= restart.firstId && answer.restartId() < id) {
-      // A start takes longer than the pause, so each repetition would interrupt the next one.
+      // This answers an earlier repetition of the restart, so starting a task takes longer than the pause. Lengthen the pause, or each repetition would interrupt the start that the previous one caused.
       restart.postpone(2 * (ticker.epochMillis() - answer.restartId()));
     }
   }

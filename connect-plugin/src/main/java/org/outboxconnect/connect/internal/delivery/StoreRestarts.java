@@ -84,8 +84,7 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /**
-   * Passes a request or an answer to the restart. A request of 0.7.0 that precedes the connector is
-   * ignored: nothing replaces such a request, so it was meant for other tasks.
+   * Passes a request or an answer to the restart. A request from release 0.7.0 is ignored if it was already in the store when this connector started. No answer ever replaces such a request, so it is a leftover that was meant for earlier tasks.
    */
   private static void take(String message, boolean precedesConnector, StandingRestart restart) {
     RestartRequest request = RestartRequest.parse(message);

@@ -14,7 +14,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a task's history, asks the {@link Policy}, and requests every restart. Thread-safe. */
+/** Keeps the {@link History} of what earlier tasks have found, asks the {@link Policy} what to do about each observation, and requests every restart. Thread-safe. */
 final class Supervisor {
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
@@ -78,7 +78,7 @@ final class Supervisor {
     }
   }
 
-  /** Reports the verdict's explanation, and asks the connector for the successor that it names. */
+  /** If the policy's verdict calls for a restart, reports its explanation, and asks the connector for a new task with the verdict's history. */
   void restartIfDue(Verdict verdict) {
     Verdict.Restart restart = verdict.restart();
     if (restart == null) {

@@ -5,8 +5,7 @@ import java.util.function.Supplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * All that a {@link Delivery} needs from outside. {@link WorkerSetup} supplies the worker's; a
- * simulation supplies its own.
+ * All that a {@link Delivery} needs from outside. {@link WorkerSetup} supplies these from a real worker, and the simulation in the tests supplies substitutes.
  *
  * @param describer answers nothing if the producer has no {@code OutboxInterceptor}
  * @param probeKafka completes normally once the brokers have answered

@@ -20,7 +20,7 @@ record TaskEnd(
   /**
    * What has failed the task.
    *
-   * @param record null unless the observation is about one
+   * @param record the record at which the task has failed; null if the observation is not about a record
    */
   record Cause(Observation observation, @Nullable SourceRecord record) {
     static final Cause NONE = new Cause(Observation.NOTHING, null);
@@ -91,7 +91,7 @@ record TaskEnd(
     // Connect also fails at a record whose topic it cannot describe or create.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // A CDC task that parks fails if an SMT chooses another topic.
+      // The topic is certain if there are no SMTs. It is also certain under CDC, because a task that parks fails if an SMT chooses another topic.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -118,7 +118,7 @@ record TaskEnd(
   }
 
   /**
-   * The publish error of a task that has failed and asks for no successor.
+   * The publish error of a task that has failed and does not ask to be restarted.
    *
    * @param isSlow whether a record has waited for several seconds
    */

@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * What the {@link SendGate} knows about each topic: the records that it has accepted, and how much
- * of its window is in use. Not thread-safe.
+ * What the {@link SendGate} knows about each topic: the records that the topic has accepted, and how much of its window, its limit on bytes in flight, is in use. The gate sends a record alone if the topic might refuse it. Not thread-safe.
  *
  * <p>A broker refuses a single record for its size, for a missing key or for its timestamp.
  */
@@ -32,8 +31,7 @@ final class TopicLimits {
   private static final long RECENT_MILLIS = 60_000;
 
   /**
-   * How many records of a refusing topic are sent alone. That is more than a refused batch, or an
-   * aborted transaction, has before the culprit.
+   * How many records of a refusing topic are sent alone. The number is large enough to reach the record that caused the refusal, wherever it was in a refused batch or an aborted transaction.
    */
   private static final int SUSPECTS = 10_000;
 
@@ -70,14 +68,13 @@ final class TopicLimits {
     this.windows = windows;
   }
 
-  /** Assumes nothing about any topic, so that a task which parks can always name the culprit. */
+  /** Drops the assumption that every topic accepts small records, and uses the topics' actual settings. A task that parks needs this, because it must always be able to tell which record was refused. */
   void assumeNothing(TopicWatch facts) {
     watch = facts;
   }
 
   /**
-   * Sends the next records of these topics alone. Each has refused one of several records in
-   * flight, which has yet to be found.
+   * Sends the next records of these topics alone. Each topic has refused one of several records in flight, and it is not yet known which record that was.
    */
   void distrust(List<String> topics) {
     topics.forEach(topic -> refusing.put(topic, SUSPECTS));

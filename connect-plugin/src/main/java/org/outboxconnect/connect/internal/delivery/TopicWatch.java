@@ -25,7 +25,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Partitions;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * Predicts from what Kafka says about a task's topics which records it will refuse. A topic is
+ * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse. A topic is
  * described at its first event, and then by {@link #refresh}. Thread-safe.
  */
 public final class TopicWatch implements ExistingTopics.Source {
@@ -193,7 +193,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Compares an age with the topic's limits.
    *
-   * @param certainty 1 to ask whether it is certainly beyond one, and -1 whether it may be
+   * @param certainty 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may do so, given that the worker's and the broker's clocks can differ
    */
   static boolean isUntimely(Settings settings, long ageMillis, int certainty) {
     long limit = ageMillis < 0 ? settings.maxLeadMillis() : settings.maxAgeMillis();
@@ -313,8 +313,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns the facts without the partitions that were healthy in the previous answer. One such
-   * answer can come from the middle of an election.
+   * Returns the facts with a partition counted as unavailable only if it was not healthy in the previous answer either. A single answer can come from the middle of a leader election.
    */
   private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
     if (facts.access() != Access.UNAVAILABLE || !exists(previous)) {

@@ -89,7 +89,7 @@ public final class WorkerSetup {
     return worker;
   }
 
-  /** Returns once the brokers have answered: Connect first reads its offsets topic to the end. */
+  /** Returns once the brokers have answered. It looks up a dummy offset, because Connect reads its offsets topic to the end before it answers such a lookup. */
   private static void probeKafka(SourceTaskContext context) {
     context.offsetStorageReader().offset(Map.of("outbox", "probe"));
   }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * OpenTelemetry's interceptor and agent replace {@code traceparent} with a child of the current
  * span, and would otherwise start a new trace.
  *
- * <p>Restoring the header afterwards, as the embedded relay does, would need a producer override.
+ * <p>The embedded relay restores the header afterwards instead. That is not done here, because it would need a {@code producer.override} setting.
  * Reflection is needed because the context belongs to the worker's copy of the API.
  */
 public final class WriterTrace {
@@ -33,7 +33,7 @@ public final class WriterTrace {
 
   private WriterTrace() {}
 
-  /** Makes the calling thread a task's. It has no effect on a worker without OpenTelemetry. */
+  /** Enables {@link #enter} on the calling thread, which must be the task's thread. It has no effect on a worker without OpenTelemetry. */
   static void start() {
     stop();
     WriterTrace trace = new WriterTrace();

@@ -7,8 +7,7 @@
  *   <li>The gate, {@code SendGate}, limits what is in flight.
  *   <li>{@code ConnectWorker}, {@code StallMeter} and {@code TaskEnd} observe the worker, and
  *       {@code TopicWatch} observes Kafka.
- *   <li>The package {@code policy} decides. {@code Supervisor} keeps its history, and requests the
- *       restarts.
+ *   <li>The package {@code policy} decides what follows a failure. {@code Supervisor} keeps the history of earlier failures, and requests the restarts.
  *   <li>In the connector, {@code StandingRestart} repeats a restart until the tasks have answered.
  * </ul>
  */

@@ -139,8 +139,7 @@ public final class InboxConsumer implements AutoCloseable {
 
     /**
      * Accepts records of a topic whose header {@code id} is not a UUID, and maps it with {@link
-     * MessageIds#of}. This is needed only for records of another relay: those of an adopted table
-     * carry a UUID in {@code eventId}. Only one table may write such IDs to the topic.
+     * MessageIds#of}. This is needed only for records that another product relays. If your own outbox table is adopted, so that a trigger forwards its rows to Outbox Connect, its records already carry a UUID in {@code eventId}. Only one table may write such IDs to the topic.
      *
      * @param source a fixed name for that table; changing it makes applied messages look new
      */

@@ -1,4 +1,4 @@
-/** Where a session resumes in the slot, and when it writes a heartbeat. */
+/** Decides where the relay resumes in the slot after it connects, and when it writes a heartbeat. */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.slot;
 

@@ -9,7 +9,7 @@ import org.outboxconnect.connect.internal.cdc.change.Column;
 public interface Catalog {
 
   /**
-   * The quoted schemas in which the migrations ran, as {@link #findInstallations} last saw them.
+   * The installations, which are the quoted schemas in which the migrations ran, as {@link #findInstallations} last saw them.
    */
   List<String> installations();
 
@@ -34,6 +34,6 @@ public interface Catalog {
   boolean isCopy(String schema, String table, long transactionId)
       throws SQLException, InterruptedException;
 
-  /** The latest commit time of a message with this prefix that is for this slot. */
+  /** The latest commit time up to which logical decoding messages with this prefix are meant for this slot. Every slot receives every message, so the relay has to filter them. */
   double messagesUntilMicros(String prefix) throws SQLException;
 }

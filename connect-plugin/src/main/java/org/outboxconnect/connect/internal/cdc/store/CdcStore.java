@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * One connection to one server. It never reconnects, so all that it says is about the same WAL
+ * The CDC relay's access to the database, through one connection to one server. Each {@code Session} of the relay, which lasts from connecting until a failure, has its own instance. It never reconnects, so all that it says is about the same WAL
  * history, and after a failure it is of no further use. Threads may share it.
  */
 public interface CdcStore extends AutoCloseable {
@@ -26,8 +26,7 @@ public interface CdcStore extends AutoCloseable {
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which returns through the slot. Writers store safety copies while the
-   * acknowledged time is old.
+   * Writes a heartbeat row, which returns through the slot. It also records how far Kafka has acknowledged the stream. While that time is old, writers store safety copies.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
    *     acknowledged every record, or 0
@@ -54,7 +53,7 @@ public interface CdcStore extends AutoCloseable {
 
   Probes probes();
 
-  /** Makes a session the only one that may add to the held events of an installation. */
+  /** Makes a session the only one that may add to the held events of an installation, which is a schema in which the outbox migrations ran. */
   HeldStore takeHeld(String installation, String session) throws SQLException;
 
   /** Makes a session the only reader of spilled changes. Empty if the schema is older than V19. */
@@ -70,7 +69,7 @@ public interface CdcStore extends AutoCloseable {
    */
   void onShutdown(Runnable action);
 
-  /** Throws if that action has run. */
+  /** Throws if the action of {@link #onShutdown} has run. */
   void throwIfShutDown() throws SQLException;
 
   @Override

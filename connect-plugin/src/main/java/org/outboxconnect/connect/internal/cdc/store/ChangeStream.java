@@ -6,7 +6,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
-/** Decodes the slot for one session, from the slot's position on. */
+/** Decodes the slot from its current position on. A stream lasts until the relay reconnects. */
 public interface ChangeStream extends AutoCloseable {
 
   /**
@@ -15,7 +15,7 @@ public interface ChangeStream extends AutoCloseable {
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
-  /** Whether the changes of the last poll precede all of this cluster's, whatever their LSNs. */
+  /** Whether the changes of the last poll were spilled before the database moved to this PostgreSQL cluster. Such changes precede all changes of this cluster, whatever their LSNs are. */
   default boolean isInherited() {
     return false;
   }
@@ -24,8 +24,7 @@ public interface ChangeStream extends AutoCloseable {
   default void verify(Moment moment) throws SQLException {}
 
   /**
-   * Takes the receipt that covers the record of every change of the last poll, except those that
-   * are held or dropped. Call it before the next poll.
+   * Takes the receipt that shows when Kafka has acknowledged the records of the last poll. It covers every change of that poll, except those that are held or dropped. Call it before the next poll.
    */
   default void sent(Receipt receipt) {}
 

@@ -7,7 +7,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
-/** The rows that writers have left in the outboxes, because they could not rely on the slot. */
+/** The rows that writers have left in the outboxes, because they could not rely on the slot. Each of these fallback rows has a {@link Flag}, which is its entry in {@code outbox_fallback}. */
 public interface FallbackStore {
 
   /** The number of rows that fit into the heap even if each payload has 900 kB. */
@@ -36,8 +36,7 @@ public interface FallbackStore {
   Observation observe() throws SQLException;
 
   /**
-   * Returns the first flags. It reads one page more than the number in flight, if there are that
-   * many.
+   * Returns the first flags. The {@code inFlight} flags whose rows are being sent are still in the table, so it reads up to that many flags plus one page.
    */
   Flags flags(int inFlight) throws SQLException;
 
@@ -50,6 +49,6 @@ public interface FallbackStore {
   Map<Flag, SourceRecord> read(Flag.Table table, List<Flag> flags, Position offset)
       throws SQLException;
 
-  /** Deletes the flags, and deletes or marks their rows. */
+  /** Deletes the flags, and either deletes their rows or marks them as published. */
   void delete(List<Flag> flags) throws SQLException;
 }

@@ -8,7 +8,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parked and held events that one installation has for the slot. Each has a sequence number,
+ * The parked and held events that one installation (a schema in which the outbox migrations ran) has for the slot. Each event has a sequence number,
  * and the events of an aggregate leave in that order. An aggregate is known by its hash.
  */
 public interface HeldStore {
@@ -53,7 +53,7 @@ public interface HeldStore {
   /**
    * A stored event.
    *
-   * @param columns null if it is parked, or waits for an event before its page
+   * @param columns null if the event is parked, or if its aggregate has an event on an earlier page of {@link HeldStore#page}
    */
   record Row(
       long sequence,
@@ -105,7 +105,7 @@ public interface HeldStore {
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
   /**
-   * An event as the slot would repeat it, which an operator has discarded or corrected.
+   * Identifies an event that an operator has discarded or corrected, so that the relay recognizes the original if the slot delivers it again.
    *
    * @param fallbackOf the event's table if it was a fallback row, and otherwise null. The LSN of
    *     such a row is unknown, so {@code lsn} is only an upper bound
@@ -137,7 +137,7 @@ public interface HeldStore {
   /**
    * Appends events in one durable transaction, and returns the sequence number of the first. An
    * event that is already stored moves to the end instead. It keeps its number if it is a fallback
-   * row, or if an earlier session has stored a fallback row of its aggregate behind it. A discarded
+   * row, or if the relay has stored a fallback row of its aggregate behind it before it last reconnected. A discarded
    * event is not stored again.
    */
   long append(List<NewRow> rows) throws SQLException;
@@ -156,6 +156,6 @@ public interface HeldStore {
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 
-  /** Deletes acknowledged events, and marks their retained rows. */
+  /** Deletes acknowledged events, and marks their retained rows as published. */
   void delete(List<Long> sequences) throws SQLException;
 }

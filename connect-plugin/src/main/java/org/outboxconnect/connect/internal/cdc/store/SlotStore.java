@@ -17,8 +17,7 @@ public interface SlotStore {
   boolean contains(Position position) throws SQLException;
 
   /**
-   * Whether a position belongs to a former slot that was retired after it. The database then has
-   * that commit, also if it has since moved to a server with another WAL.
+   * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a slot is to drop it after its undelivered events have been moved to tables. If this returns true, the database has the position's commit, even if the database has since moved to a server with another WAL.
    */
   boolean precedesRetirement(Position position) throws SQLException;
 

@@ -10,9 +10,9 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 public interface SpillStore {
 
   /**
-   * What a session finds when it begins.
+   * What a {@code Session} of the relay, which is one connection to the slot, finds when it begins.
    *
-   * @param isOffsetStale whether a session has found spilled changes beside the stored offset
+   * @param isOffsetStale whether spilled changes were waiting when a session began with the offset that is still stored, so that this offset may not cover them
    * @param inheritedUntil the changes up to this number were spilled on another cluster
    * @param lastSpilled the end of the last spilled transaction
    */

@@ -1,6 +1,5 @@
 /**
- * The interfaces through which the stages reach the database. {@code postgres} implements them, and
- * so does the simulation; one contract tests both.
+ * The interfaces through which the CDC relay reaches the database. The package {@code postgres} implements them, and so does the simulation in the tests. The same contract tests run against both implementations.
  */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.store;

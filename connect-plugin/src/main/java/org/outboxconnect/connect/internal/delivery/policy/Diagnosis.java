@@ -15,8 +15,7 @@ public record Diagnosis(String cause, Kind kind) {
   /** How the copy has behaved. */
   public enum Kind {
     /**
-     * The copy passes the event, or cannot be created. A probe therefore cannot tell when the fault
-     * ends.
+     * The copy passes the event, or cannot be created. Trying the event on the copy again therefore cannot show when the fault ends.
      */
     NOT_REPEATED,
     /** The copy fails too. */

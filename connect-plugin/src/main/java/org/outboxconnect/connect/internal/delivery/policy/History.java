@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param windows the most bytes in flight, by topic
  * @param topics the latest fault of each topic that has had one
- * @param diagnosed the hashes of the undelivered events that a diagnosis has run, the latest first
+ * @param diagnosed the ID hashes of the undelivered events that were tried on a copy of the SMTs for a {@link Diagnosis}, the latest first
  * @param failures how many tasks in a row have failed without delivering or parking an event
  */
 public record History(
@@ -30,7 +30,7 @@ public record History(
   /** The most diagnosed events that are kept, because the history has to fit a restart request. */
   private static final int MAX_DIAGNOSED = 50;
 
-  /** Why the previous task has asked for a successor. */
+  /** Why the previous task has asked for a successor, the task that replaces it after a restart. */
   public enum Origin {
     /** No task has asked for one. */
     NONE,
@@ -67,11 +67,11 @@ public record History(
   /**
    * A topic's fault.
    *
-   * @param fewestInSync as in {@code TopicFacts.Partitions}, at the time of a stall
+   * @param fewestInSync the number of in-sync replicas that a stall has shown to be too few, as reported by {@code TopicFacts.Partitions} at that time; 0 if no stall has shown that
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 
-    /** How long a stall stands in for {@code min.insync.replicas}, which an operator may lower. */
+    /** How long a stall counts as evidence of the topic's {@code min.insync.replicas}. The evidence expires, because an operator may lower that setting. */
     private static final long STALL_EVIDENCE_MILLIS = 300_000;
 
     /** Whether the note still shows that {@link #fewestInSync} replicas are too few. */

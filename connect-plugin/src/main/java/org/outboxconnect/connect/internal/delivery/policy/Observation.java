@@ -68,7 +68,7 @@ public sealed interface Observation {
    */
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
-  /** Connect is about to send an event of the polling relay that is one of the suspects. */
+  /** Connect is about to send an event of the polling relay that is one of the {@link Suspects}, the events at which earlier tasks have failed. */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
 
   /**
@@ -92,7 +92,7 @@ public sealed interface Observation {
   /** An SMT, a converter or the producer has failed the task at a heartbeat. */
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
-  /** An SMT has dropped an event that a probe or a diagnosis had run before. */
+  /** An SMT has dropped an event that had earlier been tried on a copy of the SMTs. */
   record DroppedAfterProbe(Event event) implements Observation {}
 
   /** Kafka has refused a record for a reason in the record, which has failed the task. */
@@ -101,8 +101,7 @@ public sealed interface Observation {
   /**
    * A topic that is denied or missing has failed the task.
    *
-   * @param isRecognizable false if an SMT may have chosen the topic, so that the successor cannot
-   *     tell its events
+   * @param isRecognizable false if an SMT may have chosen the topic, so that the restarted task cannot tell which events go to it
    */
   record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
       implements Observation {}

@@ -22,7 +22,7 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * The one place that decides whether a task retries, holds a topic, parks an event or restarts.
+ * The one place that decides whether a task retries, holds a topic, parks an event or restarts. <p>A task's <i>successor</i> is the task that replaces it after a restart. A <i>suspect</i> is an event at which an earlier task has failed; see {@link Suspects}. A <i>probe</i> tries an event on a copy of the SMTs and converters.
  *
  * @param holdsTopics whether the task can ask Kafka about a topic, and hold its events
  * @param heartbeatTopic the topic of the heartbeats, which cannot be held; null if the relay sends
@@ -48,8 +48,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   private static final int HEALTHY_SECONDS = 10;
 
   /**
-   * The most events of a topic that may be skipped in a row before the topic is held. They could
-   * otherwise fill the engine.
+   * The most events of a topic that may be skipped in a row before the topic is held. Without this limit, they could fill the polling relay's room for unsendable events.
    */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
@@ -107,7 +106,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
     return topics;
   }
 
-  /** Whether another event should go before this one, because its failure would prove nothing. */
+  /** Whether this event is a suspect that should let another event go first. Until some event has been delivered, a new failure would not show whether the suspect itself is at fault. */
   public static boolean isPremature(Suspects.Event event, History history, Passed passed) {
     return passed != Passed.EVENT && history.suspects().contains(event);
   }
@@ -118,8 +117,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
 
   /**
    * Restarts a healthy task whose producer has lost its metrics. Connect starts a task while its
-   * stuck predecessor is still closing. That unregisters the new producer's MBeans, which have the
-   * same names. A task that is not stuck stops in time.
+   * stuck predecessor is still closing. Closing the old producer then unregisters the new producer's MBeans, which have the same names. Another restart brings them back, because a task that is not stuck stops in time.
    */
   private static Verdict withoutMetrics(MetricsMissing missing, History history) {
     return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS

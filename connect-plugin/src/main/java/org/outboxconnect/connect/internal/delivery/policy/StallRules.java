@@ -19,8 +19,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
  * The part of the {@link Policy} for a record that stays in the producer. The producer retries
- * forever, and only a restart takes a record away from it. The task restarts only if its successor
- * can do better: hold the partition, create the topic again, choose a partition that exists, or
+ * forever, and only a restart takes a record away from it. The task restarts only if its successor, the task that replaces it, can do better: hold the partition, create the topic again, choose a partition that exists, or
  * send smaller batches. Otherwise the record waits in the producer, and the events of the other
  * partitions pass it.
  */
@@ -45,7 +44,7 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   private static final int MANY_SPLITS = 100;
   private static final int MAX_NAMED_TOPICS = 5;
 
-  /** The largest window that a topic gets, which is Kafka's default batch size. */
+  /** The largest window that a topic gets, which is Kafka's default batch size. A window limits the topic's bytes in flight. */
   private static final long FIRST_WINDOW = 16_384;
 
   private static final long SMALLEST_WINDOW = 1_024;
@@ -259,8 +258,7 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
   /**
    * Restarts the task with smaller windows, which limit the producer's batches. Before Kafka 4.2,
-   * the producer splits a batch that is too large into one of the same size. Its metrics do not
-   * name the topic, and under exactly-once, healthy topics are in flight too.
+   * the producer splits a batch that is too large into one of the same size. The producer's metrics do not name the affected topic, and under exactly-once, healthy topics are in flight too. So the window shrinks for the candidate with the most bytes in flight, and for every candidate that has more than the largest window in flight.
    */
   private Verdict restartWithSmallerBatches() {
     Map<String, Long> sent = new TreeMap<>();

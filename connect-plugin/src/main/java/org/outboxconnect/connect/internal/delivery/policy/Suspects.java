@@ -5,11 +5,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The events at which an SMT, a converter or the producer has failed earlier tasks. A second one of
- * a topic makes the whole topic a suspect, so the number of restarts does not depend on the number
+ * The events at which an SMT, a converter or the producer has failed earlier tasks. A second such event of the same topic makes the whole topic a suspect, so the number of restarts does not depend on the number
  * of events.
  *
- * @param byTopic the hash of a topic, and that of its event's ID or {@code all}
+ * @param byTopic maps the hash of a topic to the hash of its suspect's ID, or to {@code all} if the whole topic is a suspect
  */
 public record Suspects(Map<String, String> byTopic) {
 
@@ -57,7 +56,7 @@ public record Suspects(Map<String, String> byTopic) {
 
   /**
    * Makes this event the only suspect of its topic, and clears every topic that is suspected as a
-   * whole. That gives their other events a turn, or none could ever pass.
+   * whole. That lets the other events of those topics be tried. If they all stayed suspects, no event could ever pass.
    */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);

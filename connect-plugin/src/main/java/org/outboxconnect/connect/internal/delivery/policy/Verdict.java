@@ -24,7 +24,7 @@ public record Verdict(Action action, @Nullable Restart restart, String explanati
     PARK
   }
 
-  /** The successor to ask for. */
+  /** A restart to request: its delay, and the history that the new task gets. */
   public record Restart(int afterSeconds, History history) {}
 
   static Verdict of(Action action) {
