@@ -38,14 +38,11 @@ public final class OneTableSql {
           + " pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[])::jsonb, pg_catalog.unnest(?::text[])::jsonb";
 
   /**
-   * A source of one row that fails for a full installation's own table. It recognizes that table by
-   * the columns that {@code outbox_is_outbox} requires. An adopted table is accepted, because
-   * adoption adds no column.
+   * The FROM and WHERE clauses of the insert. They produce one row, but raise an error if the table was created by a full installation. They recognize such a table by the columns that the SQL function {@code outbox_is_outbox} requires. A one-table outbox that a full installation has taken over (adopted) is accepted, because adoption adds no column.
    *
    * <p>The inner name {@code position} means the table's column if there is one, which is NULL
    * here, and otherwise the outer constant. For a table without that column, the planner therefore
-   * removes the whole condition, and a write reads no catalog. PostgreSQL plans again when the
-   * table or the search path changes, which a check that the writer remembered would miss.
+   * removes the whole condition, and a write reads no catalog. The alternative would be for the writer to check once and remember the result, but that would miss a later change of the table or the search path. PostgreSQL plans the statement again after such a change.
    */
   private static final String UNLESS_FULL_INSTALLATION =
       """
@@ -95,7 +92,7 @@ public final class OneTableSql {
         "DELETE FROM %s WHERE id = ANY (?::text[]::uuid[])".formatted(table.quoted()));
   }
 
-  /** Makes the server check the statement's row count. It gains the IDs as a last parameter. */
+  /** Makes the server check the statement's row count. The returned statement takes the array of IDs as an additional, last parameter. */
   public static String counted(String statement) {
     return COUNTED.formatted(statement, ROWS_DIFFER);
   }

@@ -17,7 +17,7 @@ import org.outboxconnect.contract.internal.Tracestate;
 
 /**
  * The trace context that one call adds to its events: a valid {@code traceparent}, and with it
- * {@code tracestate} and {@code baggage} if they are valid. Never mixed with what a caller has set.
+ * {@code tracestate} and {@code baggage} if they are valid. If the caller has set any of these headers on an event, none of them is added to that event.
  *
  * @param members the members to add to the headers object, as JSON text, the most important one
  *     first; empty if there is no context
@@ -47,7 +47,8 @@ public record TraceContext(List<String> members) {
     List<String> members = new ArrayList<>();
     members.add(member(TRACEPARENT, traceparent));
     String tracestate = Traceparent.trim(values.getOrDefault(TRACESTATE, ""));
-    if (Tracestate.of(tracestate).hasMembers()) { // the relay shortens it, and counts that
+    // A long tracestate is not shortened here, because the relay shortens it and counts that.
+    if (Tracestate.of(tracestate).hasMembers()) {
       members.add(member(TRACESTATE, tracestate));
     }
     String baggage = values.getOrDefault(BAGGAGE, "");

@@ -79,7 +79,8 @@ public final class TraceSource {
         (name, value) -> {
           if (name != null && value != null) { // the application's map can contain nulls
             String outgoing = HeaderNames.outgoing(name);
-            if (outgoing.equals(name) || !named.containsKey(outgoing)) { // as the relay chooses
+            // If names differ only in case, the lowercase name wins, as it does in the relay.
+            if (outgoing.equals(name) || !named.containsKey(outgoing)) {
               named.put(outgoing, value);
             }
           }

@@ -17,8 +17,7 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
- * The folder {@code lib} beside the jar. If there are jars in it, the program runs with them on its
- * class path, which {@code java -jar} has no option for.
+ * Runs a program with the jars of the folder {@code lib} beside its own jar. This class is needed because {@code java -jar} has no option for adding jars to the class path.
  */
 public final class LibFolder {
 

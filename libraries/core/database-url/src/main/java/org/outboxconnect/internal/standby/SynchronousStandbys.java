@@ -40,8 +40,7 @@ public record SynchronousStandbys(String setting) {
       """;
 
   /**
-   * Lists the connected standbys that can confirm commits, which a base backup does not. Without
-   * pg_monitor the state is null, and every connection counts.
+   * Lists the connected standbys that can confirm commits. This excludes the connection of a base backup. Without the role pg_monitor, the column state is null, and every connection then counts.
    */
   private static final String CONNECTED_QUERY =
       "SELECT application_name FROM pg_catalog.pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";

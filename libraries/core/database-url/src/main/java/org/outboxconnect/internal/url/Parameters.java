@@ -87,7 +87,8 @@ final class Parameters {
       jdbc.putIfAbsent("sslmode", "verify-full");
     }
     jdbc.keySet().removeAll(present);
-    if (present.contains("ssl")) { // implies verify-full, which PGSSLMODE must not weaken
+    // The driver's parameter ssl implies verify-full, which PGSSLMODE must not weaken.
+    if (present.contains("ssl")) {
       jdbc.remove("sslmode");
     }
     return jdbc.entrySet().stream().map(e -> e.getKey() + "=" + encode(e.getValue())).toList();

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Reads libpq's password file. pgjdbc's own reader finds nothing for a URL with several hosts, and
+ * Reads libpq's password file. pgjdbc's own reader is not used, because it finds nothing for a URL with several hosts, and
  * cannot be given a path per connection.
  */
 final class PasswordFile {

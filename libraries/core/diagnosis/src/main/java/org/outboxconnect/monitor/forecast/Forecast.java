@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  *     written, null if no limit or no load is known. It is finite for every healthy slot with a
  *     limit, so use it for sizing, not for paging.
  * @param timeToExhaustionSeconds the outage budget while the slot is not catching up, otherwise
- *     infinity; null if unknown. The figure to page on.
+ *     infinity; null if unknown. Use this figure for paging.
  * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether less than a day of load is known
- * @param batchExceedsRoom whether the busiest hour of the last day alone would exhaust the headroom
+ * @param batchExceedsRoom whether the busiest hour of the last day alone would exhaust the headroom, which is the amount of WAL that can still be written before a limit is reached
  */
 public record Forecast(
     @Nullable Double outageBudgetSeconds,

@@ -37,7 +37,7 @@ final class MinutePositions {
 
   private void mark(long then, long now, long bytes) {
     if (now - then > Duration.ofDays(1).toMillis()) {
-      size = 0; // an average over days is not a load curve
+      size = 0; // start over: interpolating over more than a day would not show the real load
       return;
     }
     double bytesPerMilli = (bytes - lastBytes) / (double) (now - then);

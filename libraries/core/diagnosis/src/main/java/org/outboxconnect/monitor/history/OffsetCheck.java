@@ -9,8 +9,7 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Compares Connect's offset with the end of WAL. The offset is read after the server's position and
- * can have passed it by then, so the offset of the previous poll has to be beyond it too.
+ * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL. A poll reads the offset after the end of WAL, so a healthy offset can have passed that position in the meantime. The check therefore requires that the offset of the previous poll is also beyond the current end of WAL.
  */
 final class OffsetCheck {
 

@@ -66,9 +66,7 @@ final class RecentPoints {
   }
 
   /**
-   * Time since the first sample that shows more spilled bytes than its predecessor, among those
-   * after the last decoded transaction; zero if there is none. Earlier time without a decoded
-   * transaction does not count, because the server may have been idle.
+   * Returns how long logical decoding has been spilling without completing a transaction. Only the samples after the last decoded transaction are considered. The time starts at the first of them that shows more spilled bytes than its predecessor, and is zero if there is no such sample. The time before that sample does not count, because the server may have been idle.
    */
   Duration spilling() {
     SlotPoint before = null;

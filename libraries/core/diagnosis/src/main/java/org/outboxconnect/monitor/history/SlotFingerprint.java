@@ -18,7 +18,7 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * immediately from PostgreSQL 17.
  *
  * <p>The statistics also start over after a manual reset, which the server records, and after a
- * server crash, which need not restart the postmaster. A crash, however, resets all statistics,
+ * server crash, which need not restart the postmaster. Neither must be mistaken for a recreated slot. A crash can be told apart, because it resets all statistics,
  * including those of the archiver and the tables, and leaves the slot where the last checkpoint
  * saved it.
  *
@@ -77,7 +77,7 @@ record SlotFingerprint(
 
   /**
    * Whether the new slot starts clearly beyond the old slot's confirmed LSN, or one of the two
-   * positions is unknown. Without a write between the two polls, no event can have been skipped.
+   * positions is unknown. If the new slot starts at about the same position, nothing was written in between, so no event can have been skipped.
    */
   private boolean skips(@Nullable Lsn from) {
     return from == null || keptFrom == null || keptFrom.minus(from) > ServerHistory.RESIDUE_BYTES;

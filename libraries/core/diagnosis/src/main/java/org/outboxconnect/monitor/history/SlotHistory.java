@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot: its distances over the last half hour, and how long each of its values has
+ * The history of a slot: its WAL distances (see {@link SlotPoint}) over the last half hour, and how long each of its values has
  * been unchanged. Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
@@ -103,7 +103,7 @@ public final class SlotHistory {
     return marks.outstanding.value() == null ? Duration.ZERO : marks.outstanding.age(lastLook);
   }
 
-  /** How long its standby has shown no sign of a usable failover slot; zero if it shows one. */
+  /** For a physical slot, how long its standby has shown no sign of a usable copy of a failover slot; zero if the standby shows such a sign. */
   public Duration unsynced() {
     return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);
   }

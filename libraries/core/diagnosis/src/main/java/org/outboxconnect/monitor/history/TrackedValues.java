@@ -56,7 +56,7 @@ final class TrackedValues {
   /** Whether the slot was inactive while Kafka Connect reported its connector as running. */
   final LastChange<Boolean> unused = new LastChange<>();
 
-  /** The catalog_xmin of a physical slot, or 0, while its standby seems to lack a usable copy. */
+  /** The catalog_xmin of a physical slot (0 if it has none) while its standby seems to lack a usable copy of a failover slot. At all other times the value is null. */
   final LastChange<Long> unsynced = new LastChange<>();
 
   /** The insert count once the statistics had caught up with the last confirmation. */
@@ -91,7 +91,8 @@ final class TrackedValues {
             .outboxOf(slot.name())
             .flatMap(outbox -> outbox.statistics().value())
             .map(OutboxStatistics::inserted);
-    boolean allConfirmed = behind != null && behind <= 0; // regardless of statistics delay
+    // If all WAL is confirmed, so is every insert, however late the statistics count it.
+    boolean allConfirmed = behind != null && behind <= 0;
     if (insertedBaseline == NO_BASELINE
         || allConfirmed
         || confirmed.age(now).compareTo(STATISTICS_DELAY) < 0) {

@@ -55,8 +55,7 @@ public final class Unpublished {
    */
   public static Optional<Duration> behindSlot(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {
-      // The delay of a sharded outbox is that of its slowest shard, which may be another.
-      // Held events are late too, but not because of the slot.
+      // The reported delay is not always caused by this slot. The delay of a sharded outbox is that of its slowest shard, which may have another slot. Held events are late too, but not because of the slot. In both cases, the delay is capped at the time for which this slot has confirmed nothing.
       boolean isOfSlot = outbox.slots().size() == 1 && !outbox.progress().get().holdsEvents();
       return outbox
           .progress()

@@ -26,9 +26,8 @@ import org.outboxconnect.monitor.watch.Expectations;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * The result of one poll with the monitor's probes and rules, at the default thresholds. There is
- * no history, so no rule about a trend applies. The commands in its actions have no addresses,
- * because the caller adds its own.
+ * The result of one poll with the monitor's queries and rules, at the default thresholds. There is
+ * no history, so no rule about a trend applies. The commands that the findings recommend contain no URLs of the database or of Kafka Connect, because the caller adds its own.
  *
  * @param look what the poll found
  * @param findings everything that is wrong

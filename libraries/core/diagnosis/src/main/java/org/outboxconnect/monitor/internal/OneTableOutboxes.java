@@ -65,10 +65,7 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Finds the slot of a Debezium connector that reads the table's own publication. If there is only
-   * one table, the preset's heartbeat is enough, so that a missing publication is noticed.
-   * Publications of other databases can have the same name, so a slot in the table's database comes
-   * first, then a missing one, and a slot of another database never counts.
+   * Finds the slot of a Debezium connector that reads the table's own publication. That is a publication that lists no other table. If there is only one table, a connector also matches if it has the heartbeat query of the one-table preset. That way the connector is still found when the publication is missing, and the missing publication is noticed. Publications of other databases can have the same name, so several connectors may match. A connector whose slot is in the table's database is preferred to a connector whose slot does not exist. A slot of another database never counts.
    */
   private static Optional<OutboxSample> fromConnector(
       StandaloneTable table, ServerSample sample, Map<String, Capture> captures) {

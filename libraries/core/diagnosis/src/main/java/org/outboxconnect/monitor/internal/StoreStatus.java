@@ -12,8 +12,7 @@ public final class StoreStatus {
   private StoreStatus() {}
 
   /**
-   * Converts the status of one outbox. The result has no slots, and no text of a problem or gap,
-   * which only PostgreSQL has, and which that interface reports as findings of its own.
+   * Converts the status of one outbox. The result has no slots, and no text of a problem or a possible gap. Only PostgreSQL has these, and the administrative interface reports such problems and gaps as findings of its own.
    */
   public static RelayStatus of(String table, OutboxAdmin.Status status) {
     OutboxAdmin.Relay relay = status.relay();

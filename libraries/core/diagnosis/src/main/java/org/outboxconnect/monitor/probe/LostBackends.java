@@ -8,8 +8,7 @@ import java.util.Set;
 
 /**
  * Tracks the server backends that broken sessions may have left behind. A hung backend outlives its
- * connection, and one behind a failed network stays for hours, so each poll could otherwise add
- * another. Not thread-safe.
+ * connection, and one behind a failed network stays for hours, so without this tracking each poll could leave another backend behind. Not thread-safe.
  */
 final class LostBackends {
 
@@ -48,7 +47,7 @@ final class LostBackends {
     lost.add(backend);
   }
 
-  /** Terminates leftover backends and drops those that are gone; describes one that remains. */
+  /** Terminates leftover backends and forgets those that are gone. If a backend remains, returns a message about it. */
   Optional<String> hanging(Session session) throws SQLException {
     for (Iterator<Backend> backends = lost.iterator(); backends.hasNext(); ) {
       Backend backend = backends.next();

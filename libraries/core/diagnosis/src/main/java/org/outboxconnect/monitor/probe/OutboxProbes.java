@@ -20,7 +20,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 /**
  * Samples the configured and the discovered outboxes.
  *
- * @param session runs the probes
+ * @param session the database connection that runs the queries
  * @param lag the lag of a slot, by its name
  */
 record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {

@@ -13,7 +13,7 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
-/** The probes of one outbox's table. */
+/** The queries with which the monitor samples one outbox's table. */
 record OutboxTable(String schema, String table) {
 
   private static final String PRIVILEGES =
@@ -65,9 +65,7 @@ record OutboxTable(String schema, String table) {
       "SELECT p.pubname, p.pubinsert, %s FROM pg_catalog.pg_publication AS p";
 
   /**
-   * Counts the unpublished rows and finds the age of the oldest. The subquery hides the limit from
-   * the planner, which then prefers the index's order. With a constant, and statistics from before
-   * the backlog, it would read and sort every row.
+   * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that its value is hidden from the planner, which then prefers to read in the index's order. With a constant LIMIT, and with statistics from before the backlog arose, the planner would read and sort every row.
    */
   private static final String WAITING =
       """
@@ -99,8 +97,7 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads from the catalogs what a publication publishes of this table. The view
-   * pg_publication_tables has the same information, but opens the tables and so waits for locks.
+   * Reads from the catalogs what a publication publishes of this table. The view pg_publication_tables has the same information, but is not used because it opens the tables and so waits for locks.
    */
   Publication publication(Session session, String name) throws SQLException {
     List<Publication> found = publications(session, " WHERE p.pubname = ?", schema, table, name);

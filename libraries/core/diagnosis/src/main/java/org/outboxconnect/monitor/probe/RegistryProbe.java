@@ -20,7 +20,7 @@ import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /**
  * Discovers the outboxes and inboxes of a database. If the status cannot be read, the outboxes of
- * the last successful read remain, so that a lock on a table resolves no alert. Not thread-safe.
+ * the last successful read remain, so that a lock on a table does not make a firing alert look resolved. Not thread-safe.
  */
 final class RegistryProbe {
 
@@ -29,7 +29,7 @@ final class RegistryProbe {
    *
    * <p>Any role can create objects with these names, so the query accepts only objects that are
    * safe to read. A security definer function runs as its owner and a table without row security
-   * runs no code, so reading them lends nobody the monitor's privileges.
+   * runs no code, so reading them cannot run another role's code with the monitor's privileges.
    */
   private static final String SCHEMAS =
       """

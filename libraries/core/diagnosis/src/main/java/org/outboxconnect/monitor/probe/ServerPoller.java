@@ -96,7 +96,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Polls once. A failed probe does not affect the others, but there is no sample if the slots
+   * Polls once. A poll consists of several queries, called probes. A failed probe does not affect the others, but there is no sample if the slots
    * cannot be read.
    *
    * @param lags provides a slot's lag, for the age of waiting rows
@@ -149,7 +149,7 @@ public final class ServerPoller implements AutoCloseable {
 
   /**
    * Aborts the connection if the work takes too long, whatever it waits for. A statement's own
-   * timeouts depend on the server; this one holds if the server is gone.
+   * timeouts depend on the server; this deadline also works if the server is gone.
    */
   private <T> Reading<T> withinDeadline(Session current, Probe<Reading<T>> work) {
     AtomicBoolean passed = new AtomicBoolean();
@@ -236,7 +236,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   private void close(Session current) {
-    if (current.isClosed()) { // the server may not have noticed the break
+    if (current.isClosed()) { // the connection broke, so its backend may still be running
       lost.add(current.backend());
     }
     current.close();

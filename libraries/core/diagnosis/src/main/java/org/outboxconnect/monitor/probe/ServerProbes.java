@@ -17,7 +17,7 @@ import org.outboxconnect.monitor.sample.Settings;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
-/** The probes of a server that keep no state between polls. */
+/** The queries with which the monitor samples a server, as far as they keep no state between polls. */
 final class ServerProbes {
 
   private ServerProbes() {}
@@ -106,7 +106,7 @@ final class ServerProbes {
    * began, so the oldest cannot be determined.
    */
   static OpenTransactions writers(Session session) throws SQLException {
-    // Checked first, or the result would depend on whether anyone is writing right now.
+    // Check the privilege first. Without this check, a missing privilege would be reported only while another role happens to be writing.
     if (!session.one(
         "SELECT pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE') AS may_see",
         row -> row.flag("may_see"))) {

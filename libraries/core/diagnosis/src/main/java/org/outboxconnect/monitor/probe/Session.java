@@ -73,7 +73,7 @@ final class Session implements AutoCloseable {
     return backend;
   }
 
-  /** Runs a probe, and returns its failure as a reading instead of throwing. */
+  /** Runs a {@link Probe}, which is one query, and returns its failure as a reading instead of throwing. */
   <T> Reading<T> ask(Probe<T> probe) {
     return ask(probe, "pg_monitor");
   }

@@ -14,10 +14,9 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * distances between them are consistent. Works on primary and standby with no privilege; without
  * {@code pg_read_all_stats} the server leaves the walsenders out.
  *
- * <p>The head of a standby is what it has received or replayed, whichever is greater: received WAL
- * is unknown without streaming and can be behind just after a start.
+ * <p>The <em>head</em> is the server's end of WAL. On a standby, it is the received or the replayed position, whichever is greater. The received position alone is not enough, because it is unknown without streaming, and can be behind just after a start.
  *
- * <p>Without logical replication, Aurora has no current LSN. Its head is then the last checkpoint.
+ * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled. The position of the last checkpoint is then used as the head.
  */
 final class SlotsProbe implements Probe<PositionedSlots> {
 

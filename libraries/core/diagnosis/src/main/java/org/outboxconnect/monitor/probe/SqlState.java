@@ -5,7 +5,7 @@ import java.util.Set;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
-/** Classifies the SQLSTATEs of a probe's failures. */
+/** Classifies the SQLSTATEs with which the monitor's queries (its probes) fail. */
 final class SqlState {
 
   static final String INSUFFICIENT_PRIVILEGE = "42501";

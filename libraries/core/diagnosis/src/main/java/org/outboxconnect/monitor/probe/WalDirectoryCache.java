@@ -8,7 +8,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * Measures the WAL directory at an interval, because that costs more than all other probes, and
+ * Measures the WAL directory at an interval, because that costs more than all other queries of a poll, and
  * returns the cached result in between. Not thread-safe.
  */
 final class WalDirectoryCache {
@@ -31,7 +31,8 @@ final class WalDirectoryCache {
     }
     Reading<WalDirectory> found = session.ask(ServerProbes::walDirectory);
     boolean failed = found.whyUnknown().filter(Reason.FAILED::equals).isPresent();
-    last = failed ? null : found; // no early retry of a missing privilege or a timeout
+    // An error is retried at the next poll. A missing privilege or a timeout is cached like a result, so that it is not retried before the interval has passed.
+    last = failed ? null : found;
     taken = now;
     return found;
   }

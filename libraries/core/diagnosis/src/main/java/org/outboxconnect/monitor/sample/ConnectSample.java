@@ -36,8 +36,7 @@ public record ConnectSample(
   public static final String RUNNING = "RUNNING";
 
   /**
-   * Stands for {@link #RUNNING} where the task's worker doesn't answer: Connect keeps that state
-   * for a worker that has left the group until the task is given to another.
+   * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't answer. After a worker has left the group, Connect still reports its tasks as running until they are given to another worker.
    */
   public static final String UNKNOWN = "UNKNOWN";
 

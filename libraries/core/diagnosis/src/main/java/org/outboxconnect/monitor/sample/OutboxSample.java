@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param watch which outbox it is
  * @param publication what its publication publishes of it
  * @param statistics what the server counts for its table
- * @param waiting rows that wait for the relay; if the mode leaves none, the fallback rows
+ * @param waiting rows that wait for the relay. In a write mode that normally leaves no rows in the table, these are the fallback rows
  * @param status its last known row of {@code outbox_status}; null if it has none
  */
 public record OutboxSample(
@@ -69,7 +69,7 @@ public record OutboxSample(
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {
-      // The retained row of a held event is unmarked too.
+      // Normally every row without published_at is a fallback row. While events are held, use the count from outbox_status instead, because the retained row of a held event has no published_at either.
       case TRANSIENT, WAL_MESSAGE ->
           status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);

@@ -56,13 +56,11 @@ public record SlotSample(
    * @param restart first WAL that it needs; null if it never reserved any, or lost it
    * @param confirmed the LSN that its consumer has confirmed; null if physical
    * @param xminAge age of the oldest row version kept, in transactions; null if none
-   * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot
-   *     still shows one that no longer counts.
+   * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot still shows an age, although it keeps no row versions.
    * @param catalogXmin that transaction's ID; null if none
-   * @param failoverXminAge the greatest such age among all failover slots of the server, including
+   * @param failoverXminAge the greatest age of a catalog_xmin among all failover slots of the server, including
    *     those that are not watched; null if there is none
-   * @param failoverReplayed whether its standby has replayed the WAL up to their oldest
-   *     restart_lsn; null if unknown
+   * @param failoverReplayed whether the standby that uses this physical slot has replayed the WAL up to the oldest restart_lsn of the failover slots; null if unknown
    */
   public record Holds(
       @Nullable Lsn restart,
@@ -88,8 +86,7 @@ public record SlotSample(
    *
    * @param status null if the slot never reserved WAL
    * @param safeBytes how much more WAL can be written before it is lost; negative once the next
-   *     checkpoint can remove it; null without {@code max_slot_wal_keep_size} and when lost. A
-   *     number even for a slot that never reserved WAL, where it means nothing.
+   *     checkpoint can remove it; null without {@code max_slot_wal_keep_size} and when lost. The server reports a number even for a slot that never reserved WAL, but that number means nothing.
    * @param invalidationReason null if valid, and before PostgreSQL 17
    * @param conflicting whether a recovery conflict on a standby invalidated it; null if physical
    *     and before 17

@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.sample;
 import java.util.Locale;
 
 /**
- * The server's {@code wal_status} of a slot. The values do not measure headroom: a stalled slot can
+ * The server's {@code wal_status} of a slot. The values do not measure headroom, which is how much more WAL can be written before the slot is lost: a stalled slot can
  * go from {@code EXTENDED} to {@code LOST} between two polls.
  */
 public enum WalStatus {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param waiting how long the oldest unconfirmed message has waited; zero if none does
  * @param arrivedAfter how long the newest message took that was seen in Kafka; null if none was
  * @param arrivalWaiting how long the oldest message has waited that was not seen in Kafka, zero if
- *     none does; null if Kafka isn't read. It grows while the consumer skips what it confirms.
+ *     none does; null if Kafka isn't read. It grows if the slot's consumer confirms messages without publishing them.
  * @param problem why a configured measurement is missing, as a sentence; null if none is
  */
 public record CanaryStatus(

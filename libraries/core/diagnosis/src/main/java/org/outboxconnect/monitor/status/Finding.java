@@ -26,8 +26,7 @@ public record Finding(
   }
 
   /**
-   * The finding's name in output. For a slot it is the verdict's label, except in a headroom alert;
-   * otherwise it is the kind's label.
+   * The finding's name in output. For a slot it is the verdict's label, except in an alert about how close the slot is to a limit (its headroom). For such an alert, and for subjects other than a slot, it is the kind's label.
    */
   public String name() {
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();

@@ -14,7 +14,7 @@ import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
  * Finds the slots and polled outboxes that nothing reads, and whose connector Kafka Connect does
- * not have. Connect's answer alone could also mean that the monitor was given a wrong name.
+ * not have. Both conditions are required, because a connector that Connect does not have could also mean that the monitor was given a wrong name.
  */
 final class MissingConnectors {
 

@@ -41,8 +41,7 @@ public record MonitorStatus(
   }
 
   /**
-   * Each slot once, even if its server is monitored through several databases. The database whose
-   * outbox the slot relays reports it, or else the first one.
+   * Each slot once, even if its server is monitored through several databases. The slot's status is taken from the database whose outbox the slot relays, or else from the first database.
    */
   public List<SlotStatus> slots() {
     return DistinctSlots.of(this);

@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.Surroundings;
 
 /**
- * The result of one probe of a server. A probe that reads one value per slot or outbox has failed
+ * The result of one probe, which is a query that the monitor runs on a server. A probe that reads one value per slot or outbox has failed
  * if any of them failed.
  *
  * @param probe the probe's name, in lower case

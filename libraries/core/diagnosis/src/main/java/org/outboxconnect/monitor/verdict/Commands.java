@@ -13,7 +13,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Writes the commands in an action with the real addresses and names, and without logins.
+ * Formats the commands that appear in an action, which is a step that a finding recommends to the operator. The commands contain the real addresses and names, but no logins.
  *
  * @param database the database's URL; empty if unknown
  * @param connector the connector that the commands name; null if unknown

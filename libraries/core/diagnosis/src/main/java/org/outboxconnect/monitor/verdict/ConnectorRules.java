@@ -133,8 +133,7 @@ public final class ConnectorRules {
    * was recreated.
    *
    * <p>A connector confirms only offsets that Connect has stored, so a slot beyond them was
-   * recreated, or the offsets were changed. Once the connector moves on, only the slot's statistics
-   * show it.
+   * recreated, or the offsets were changed. Once the connector stores newer offsets, the slot is no longer ahead of them. From then on, only the reset of the slot's decoding statistics shows that it was recreated.
    */
   static Optional<Judgement> gap(Situation now) {
     Duration ahead = now.history().aheadOfConnect();

@@ -119,8 +119,7 @@ public enum FindingKind {
   }
 
   /**
-   * The name of this condition in {@code outboxctl doctor}. It is the label with hyphens, unless
-   * another name was released.
+   * The name of this condition in {@code outboxctl doctor}. It is the label with hyphens, unless a release has already published the condition under another name.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -141,7 +140,7 @@ public enum FindingKind {
     return this == STATUS_UNKNOWN || this == CONNECT_UNREACHABLE;
   }
 
-  /** Whether it is a headroom alert, which only the log and webhooks receive. */
+  /** Whether it is an alert about a slot's headroom, which is how close the slot is to a limit. Only the log and webhooks receive these alerts. */
   public boolean isAboutHeadroom() {
     return this == SLOT_UNRESERVED || this == SLOT_EXHAUSTION || this == SLOT_TOO_SMALL;
   }

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Applies the rules, and raises severities according to the time to exhaustion. */
+/** Applies the rules to a slot. It raises the severity of the results according to the time to exhaustion, which is the forecast time until the slot uses up its headroom and reaches a limit. */
 final class Judge {
 
   /** Verdicts whose severity rises as headroom runs out. The others do not depend on headroom. */

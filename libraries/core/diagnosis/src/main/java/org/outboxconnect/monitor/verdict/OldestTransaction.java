@@ -13,7 +13,7 @@ final class OldestTransaction {
   private OldestTransaction() {}
 
   /**
-   * Returns the oldest of the sessions' and the prepared transactions; empty if none exists or none
+   * Returns the oldest transaction, which may be open in a session or be a prepared transaction; empty if none exists or none
    * is visible.
    */
   static Optional<Oldest> of(Surroundings around) {

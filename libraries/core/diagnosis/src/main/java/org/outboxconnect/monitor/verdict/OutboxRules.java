@@ -28,7 +28,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param slots the slots that relay it
  * @param limits the thresholds
  * @param connector the connector that relays it; null if it is unknown or there are several
- * @param commands writes the commands for its database and connector
+ * @param commands formats the commands that diagnoses recommend, with the addresses of its database and connector
  */
 public record OutboxRules(
     OutboxSample outbox,
@@ -112,7 +112,7 @@ public record OutboxRules(
   }
 
   private Optional<Delay> delay() {
-    // The estimate includes fallback rows, which have their own diagnosis.
+    // Ignore the estimate if it is the age of the oldest fallback row, because fallback rows have their own diagnosis.
     Optional<Delay> estimated =
         Optional.ofNullable(estimate)
             .filter(age -> outbox.kept().filter(rows -> rows.oldest().equals(age)).isEmpty())
@@ -130,7 +130,7 @@ public record OutboxRules(
 
   /**
    * How long a slot with unconfirmed WAL has had no connector; empty if heartbeats report the
-   * relay's progress. In the one-table setup the lag does not matter, because one event can be too
+   * relay's progress. In the one-table setup, a slot without a connector counts even if it shows no lag, because one event can be too
    * small to count as lag.
    */
   private Optional<Duration> disconnected() {

@@ -37,7 +37,7 @@ public final class RestClient {
    */
   private static final long MAX_POLL_BYTES = 4L << 20;
 
-  /** The maximum size of a response to a command, which has the JVM's default heap. */
+  /** The maximum size of a response to a request from a command-line tool. It can be larger than the limit for polls, because such a tool runs with the JVM's default heap. */
   private static final long MAX_COMMAND_BYTES = 256L << 20;
 
   private final HttpClient http;
@@ -162,7 +162,7 @@ public final class RestClient {
     CompletableFuture<HttpResponse<byte[]>> pending =
         http.sendAsync(request, head -> new LimitedBody(maxBytes));
     try {
-      // The client's own timeout covers only the headers.
+      // Apply the deadline here, because HttpClient's own timeout covers only the response's headers.
       return Reading.known(pending.get(time.nanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException late) {
       return Reading.unknown(Reason.TIMED_OUT, "timed out");
