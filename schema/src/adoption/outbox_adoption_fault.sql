@@ -1,3 +1,6 @@
+-- Describes why the inserts of an adopted table (see outbox_adopt) may not be reaching the outbox. If the trigger was
+-- missing or the table was replaced, and the adoption does not track which rows it has forwarded, the rows that were
+-- inserted without the trigger cannot be identified. The message then asks the operator to send either all rows or none.
 CREATE FUNCTION outbox_adoption_fault(adoption outbox_adoptions, OUT code text, OUT message text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,6 @@
+-- outbox_adopt enables its triggers with ENABLE ALWAYS. If someone disables such a trigger and then runs a plain ENABLE
+-- TRIGGER, the trigger is in the ordinary enabled state instead. This function therefore also notices a trigger that was
+-- disabled for a while.
 CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

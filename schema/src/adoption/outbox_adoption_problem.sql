@@ -1,5 +1,5 @@
--- Returns the code and the message of a fault in one of the adoptions that forward to an outbox, or NULLs if none has
--- one.
+-- Checks the adopted tables of an outbox, which are the application's own tables whose inserts a trigger forwards to that
+-- outbox. Returns the code and the message of one fault, or NULLs if there is no fault.
 CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,11 @@
+-- Guesses which columns of a table that outbox_adopt examines may decide whether a row still has to be sent. The marker is
+-- the column in which the table records that a row is published. A column is a candidate if its name suggests a state, if a
+-- check constraint relates it to the marker or lists its values, or if a partial index selects rows by it. Sampled rows can
+-- also reveal a candidate: a timestamp that is set in only some of the unmarked rows, or a short value that differs between
+-- marked and unmarked rows.
+--
+-- Columns in which the previous relay records its attempts are ignored, except for an attempt count, because that relay may
+-- give up on a row at some count.
 CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

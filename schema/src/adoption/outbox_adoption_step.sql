@@ -1,4 +1,10 @@
--- One transaction of outbox_adopt. It returns the next step.
+-- Runs one transaction of outbox_adopt, and returns the next step. outbox_adopt adopts an application's existing table,
+-- which means that a trigger forwards the table's inserts to an outbox.
+--
+-- The step "start" commits synchronously, because the next step may read the previous relay's slot, which shows only
+-- commits that have been flushed. The steps "drain" and "finish" mark forwarded rows as published, and so can wait for row
+-- locks. Their short lock_timeout makes them give up before PostgreSQL could abort an application's transaction to resolve
+-- a deadlock.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -66,8 +72,8 @@ COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, times
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
 -- Creates write functions that are named after the adopted table, and grants the privileges that they and housekeeping
--- need. OutboxWriter and housekeeping can then use that table's name. Events take their ID from its sequence while that
--- exists.
+-- need. OutboxWriter and housekeeping can then use that table's name. If the table's ID column has a sequence, the events
+-- that these functions write take their ID from that sequence for as long as it exists.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

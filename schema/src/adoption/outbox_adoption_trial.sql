@@ -1,3 +1,5 @@
+-- Tests the triggers that outbox_adopt is about to create. Each candidate row is first inserted without the triggers. If
+-- that already fails, the row says nothing about the triggers, and the next candidate is tried.
 CREATE FUNCTION outbox_adoption_trial(INOUT adoption outbox_adoptions, with_history boolean, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -43,6 +45,10 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, timestamp with time zone) IS
   'Private: inserts, forwards and marks one row, and rolls back. If marking fails, the adoption does not mark.';
 
+-- Returns statements that insert a trial row. An existing row is known to satisfy the table's constraints, so the first
+-- choice is to delete such a row and insert it again. However, even a delete that is rolled back overwrites the row's cmin,
+-- which is used to order the unsent rows. To keep that order, the function picks the last unsent row, and runs empty DELETE
+-- statements until its own command counter is above that row's cmin.
 CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -97,6 +103,8 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
   'Private: ways to insert one row into a table, the most realistic first.';
 
+-- After each statement, this function clears the setting outbox.deleted_*. With that setting left in place, the trigger
+-- would take the trial's DELETE and INSERT for an update that moves a row to another partition.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Findings about the order of rows are left out. That order matters only for the rows that were waiting when outbox_adopt
+-- ran, and those rows have been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

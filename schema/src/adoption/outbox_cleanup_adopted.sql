@@ -1,5 +1,11 @@
--- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. It
--- refuses if some inserts are not being forwarded, because the rows may then be unpublished.
+-- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. An
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox. The function refuses if some
+-- inserts are not being forwarded, because the rows may then be unpublished.
+--
+-- outbox_adoption_rows lists the forwarded rows, and, with a NULL fingerprint, the inserts that were skipped because they
+-- did not meet the adoption's condition. The entries of skipped inserts are deleted too: if only they remained,
+-- outbox_adoption_fault would report that no recent insert has met the condition. The function also deletes the entries
+-- whose rows are gone, because TRUNCATE and dropping a partition do not fire the trigger that normally deletes them.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,4 @@
--- Counts the rows of an adopted table that have yet to be sent, and all of its rows.
+-- Counts the rows of an adopted table (see outbox_adopt) that have yet to be sent, and also counts all rows of that table.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Describes an adoption's mapping for the operator: the mapped columns, the columns that are not sent, and what inserts
+-- Describes for the operator how the rows of an adopted table (see outbox_adopt) become events. The text lists the mapped
+-- columns, the columns that are not sent, and what inserts
 -- must satisfy.
 CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE

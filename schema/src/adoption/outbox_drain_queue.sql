@@ -1,4 +1,6 @@
--- Writes queued events to the outbox in batches of 250, and at most 20 batches per call.
+-- Moves events from outbox_adoption_queue, where they wait until outbox_adopt has finished, to the outbox. It writes at
+-- most 20 batches per call. A batch has 250 events, because an event can have 900 kB and the batch must fit into one array.
+-- An event that is being sent again is skipped if it is still in the outbox, because its ID would violate the primary key.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

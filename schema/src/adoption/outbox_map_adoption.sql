@@ -76,7 +76,9 @@ $function$;
 COMMENT ON FUNCTION outbox_map_adoption(regclass, regclass, jsonb, jsonb, text[], text, text) IS
   'Private: the stored or new adoption of a table, with the arguments that describe its columns.';
 
--- Completes the given columns with those that have a usual name, and checks them. A JSON null means "no column".
+-- Maps each field of an event to a column of the table that outbox_adopt is adopting, and checks these columns. For a field
+-- that is not in "given", it looks for a column with one of the usual names. A JSON null in "given" means that the field
+-- has no column.
 CREATE FUNCTION outbox_map_columns(source_table regclass, given jsonb, constants jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

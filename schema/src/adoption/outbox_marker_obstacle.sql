@@ -1,3 +1,6 @@
+-- The marker is the column in which an adopted table (see outbox_adopt) records that a row is published. A trigger sets it
+-- on every insert. The partition key can be an obstacle, because an update that moves a row to another partition inserts
+-- the row there. The trigger would then mark the row although it was not forwarded.
 CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Combines the headers that an adopted row stores with the added ones, which take precedence. It drops the stored
+-- Combines the headers that are stored in a row of an adopted table (see outbox_adopt) with the headers that the adoption
+-- adds. The added headers take precedence. It drops the stored
 -- headers that the relay sets itself.
 CREATE FUNCTION outbox_merge_headers(stored text, added jsonb) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE

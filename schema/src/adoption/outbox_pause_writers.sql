@@ -1,5 +1,6 @@
--- Tries to lock a table against writers, and returns whether it has the lock. Writers queue behind a lock request, so
--- it gives up after max_pause. The first of its two locks blocks no writer, and ends an autovacuum.
+-- Tries to lock a table against writers, and returns whether it has the lock. Writers have to wait behind a pending lock
+-- request, so the function gives up after max_pause. It first takes a SHARE UPDATE EXCLUSIVE lock, which blocks no writer,
+-- and makes PostgreSQL cancel an autovacuum of the table.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql

@@ -1,4 +1,10 @@
--- Checks the arguments of outbox_adopt, and changes nothing. A state of NULL means that forwarding has not begun.
+-- Checks the arguments of outbox_adopt, and changes nothing. outbox_adopt makes a trigger forward the inserts of an
+-- existing table to an outbox. If adoption.state is NULL, forwarding has not begun. This function also sets the state to
+-- NULL if the table's existing rows have to be examined again.
+--
+-- A later call that only changes the column mapping is not refused because of a question that was already open before that
+-- call. If the caller chose to send no existing rows, but no row is unsent anyway, the backlog is recorded as "table".
+-- Every row without the published mark is then known to be a row that the trigger has missed.
 CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

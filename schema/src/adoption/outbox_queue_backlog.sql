@@ -1,4 +1,5 @@
--- Queues the events that the previous relay has not published, and returns their number. If they come from a slot, it
+-- Queues the unpublished events of a table that outbox_adopt is adopting, and returns their number. These are the events
+-- that the previous relay, which published the table before the adoption, has left behind. If they come from a slot, it
 -- also lets the outbox take that slot over.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql

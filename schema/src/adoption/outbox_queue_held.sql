@@ -1,4 +1,7 @@
--- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events.
+-- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events. The
+-- trigger of an adopted table (see outbox_adopt) stores a row in outbox_adoption_held if an insert does not fit the column
+-- mapping, or if an update has changed an event. Such an update stays there until the argument send_updates of outbox_adopt
+-- says whether updates are events.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

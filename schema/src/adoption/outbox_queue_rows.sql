@@ -1,5 +1,6 @@
--- Queues the rows that "source" selects, before all rows that the trigger queues. The trigger may have queued some of
--- the same rows.
+-- Adds the rows that the SQL fragment "source" selects to outbox_adoption_queue. While outbox_adopt runs, the trigger on
+-- the adopted table adds new inserts to the same queue. The rows from "source" are ordered before all of those. A row that
+-- the trigger has already queued is not queued a second time.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
--- Raises the error with which an adoption is refused. For outboxctl, it writes the arguments in the hint as
--- command-line options.
+-- Raises the error with which outbox_adopt refuses to adopt a table. If the caller is outboxctl, the SQL arguments that the
+-- hint suggests are rewritten as command-line options.
 CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

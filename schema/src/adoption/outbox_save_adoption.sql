@@ -1,4 +1,6 @@
--- Stores the adoption, and generates its trigger function.
+-- Stores the settings of an adoption (see outbox_adopt), and generates the trigger that forwards the adopted table's
+-- inserts to the outbox. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE
+-- on the table.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of other tables, and then
--- confirms them. In another relay's slot, those rows can be undelivered events of a table that has yet to be adopted.
+-- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of tables other than its
+-- outboxes, and then confirms their LSNs to the slot. If the slot was taken over from another relay, the skipped rows can
+-- be undelivered events from that relay's table. outbox_adopt must first forward those events to an outbox.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

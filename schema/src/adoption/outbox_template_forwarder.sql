@@ -1,3 +1,9 @@
+-- Returns the body of the trigger function that forwards the rows of an adopted table (see outbox_adopt) to the outbox. A
+-- row is "waiting" if the previous relay would send it. A forwarded row is either "marked", by setting the table's own
+-- column for published rows, or "listed" in outbox_adoption_rows.
+--
+-- If the payload column is not binary, the generated select list has a division that fails once the column's type becomes
+-- bytea. Without the division, that change would go unnoticed, because every type can be cast to text.
 CREATE FUNCTION outbox_template_forwarder(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

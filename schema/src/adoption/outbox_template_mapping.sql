@@ -1,5 +1,6 @@
--- Returns a select list that turns a row named "new" into an event. The list parses no JSON, so it cannot fail. The
--- relays send the member __outbox.id as the header id.
+-- Returns a select list that turns a row of an adopted table (see outbox_adopt) into an event. The row must have the alias
+-- "new". The list parses no JSON, so it cannot fail. Where the row's own ID has to be kept, the list adds it to the event's
+-- headers as __outbox.id. The relays send that value as the Kafka header "id".
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Returns two SQL fragments for the column in which an adopted table records what is published: the condition for
+-- Returns two SQL fragments for the column in which an adopted table (see outbox_adopt) records that a row is published:
+-- the condition for
 -- unpublished rows, and the assignment that marks a row.
 CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
 LANGUAGE sql STABLE

@@ -1,3 +1,6 @@
+-- Returns the columns by which the unsent rows of an adopted table (see outbox_adopt) are sorted. A numeric ID that the
+-- application assigns, instead of a sequence, may be random. Such an ID is therefore used only if the table has no column
+-- with the creation time.
 CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,8 @@
+-- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded. If the
+-- trigger was missing for a while (has_gap), an ID in the list of forwarded rows may have been reused for a new event, so
+-- the row is also compared with the listed fingerprint. A migration can change the text of the creation time or of the
+-- payload, so one such difference is tolerated. If both differ, the row is another event. With send_updates, a different
+-- payload is enough.
 CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -48,7 +48,8 @@ COMMENT ON COLUMN outbox_adoptions.is_salted IS
   'Private: whether derived UUIDs also depend on the row, so that a reused ID gets another one.';
 COMMENT ON COLUMN outbox_adoptions.trigger_version IS 'Private: 1 for a trigger from before V13.';
 
--- This table has the constraints of an outbox, but not the columns by which relays recognise one.
+-- This table copies the constraints of the outbox, so that it accepts only valid events. The statements below drop or
+-- rename the columns by which relays recognise an outbox, so that no relay mistakes the queue for an outbox.
 CREATE TABLE outbox_adoption_queue (
   LIKE outbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS,
   adoption_id uuid   NOT NULL,

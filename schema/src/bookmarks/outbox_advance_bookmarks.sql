@@ -1,3 +1,6 @@
+-- Moves the bookmarks of a slot's outboxes. A bookmark is the stored point at which a repeated scan can start. Each shard
+-- has its own bookmark for fallback rows. The connectors of all shards share the other bookmarks, so only the connector
+-- that gets the advisory lock moves those.
 CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -26,7 +29,7 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves a bookmark to the commit time of an outbox's oldest event that is in one of these states in outbox_held.
+-- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

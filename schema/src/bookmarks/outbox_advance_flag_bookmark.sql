@@ -1,6 +1,9 @@
--- Moves a shard's bookmark only as far as is proven safe, because delivery relies on it. A writer locks outbox_fallback
--- before it reads the LSN of its flag, and keeps the lock until its commit is visible. If nobody has that lock, every
--- flag below an LSN that was read beforehand is therefore visible to the next statement: that LSN is settled.
+-- Moves a shard's bookmark, which is the LSN at which the search for the shard's flags starts. A flag is a row of
+-- outbox_fallback that marks an outbox row as a fallback row. A flag below the bookmark would be missed, so the bookmark
+-- moves only up to a settled LSN, below which no further flag can appear. A writer locks outbox_fallback before it reads
+-- the LSN for its flag, and keeps the lock until its commit is visible. This function reads the end of the WAL, and then
+-- checks for that lock. If nobody has the lock, every flag below that LSN is visible to the next statement, so the LSN is
+-- settled.
 CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

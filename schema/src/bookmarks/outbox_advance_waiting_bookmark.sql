@@ -1,7 +1,9 @@
--- Moves the bookmark only as far as a settled position, below which no further row can appear. A row can commit after
--- one with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
--- commit is visible. So one call notes the last position and the transactions that have the lock, and that position is
--- settled for the first later call that finds none of them.
+-- Moves the bookmark of a polled outbox, which is the position at which the search for unpublished rows starts. The
+-- bookmark moves only up to a settled position, below which no further row can appear. A row can commit after another row
+-- with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
+-- commit is visible. One call therefore notes the last position and the transactions that have the lock. As soon as a later
+-- call finds that none of these transactions has the lock, the noted position is settled. The function does nothing while a
+-- prepared transaction exists, because preparing a transaction changes the holder of its locks.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

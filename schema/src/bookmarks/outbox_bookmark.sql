@@ -1,5 +1,7 @@
--- Reads a bookmark, unless it has expired or its basis has changed. A bookmark expires first for the relay that
--- maintains it, so that readers never have to scan from the beginning.
+-- Reads a bookmark, which is the stored point at which a repeated scan can start. Returns NULL if the bookmark has expired
+-- or its basis has changed. The basis is a value that changes whenever rows may have been added before the bookmark. A
+-- bookmark expires after 10 minutes for the relay that maintains it (to_maintain), but after 15 minutes for other readers.
+-- The relay therefore renews it before those readers would have to scan from the beginning.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

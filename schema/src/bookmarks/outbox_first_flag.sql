@@ -1,4 +1,6 @@
--- Call it in the statement that reads the flags, so that both have one snapshot.
+-- Returns the LSN at which a search for a shard's flags can start. A flag is a row of outbox_fallback that marks an outbox
+-- row as a fallback row. Call this function in the statement that reads the flags, so that the LSN and the flags are read
+-- with the same snapshot.
 CREATE FUNCTION outbox_first_flag(outbox regclass, shards integer, shard integer) RETURNS pg_lsn
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,8 @@
--- Returns a value that changes whenever flags may have been added before a shard's bookmark. Only recovery adds flags
--- with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
+-- Returns a value that changes whenever flags may have been added before a shard's bookmark. A flag is a row of
+-- outbox_fallback that marks a fallback row, and the bookmark is the LSN at which the search for flags starts. Only
+-- recovery adds flags with old LSNs. In the same transaction, it calls outbox_void_flag_bookmarks, which changes this
+-- value. Such a call is ignored only if it was for a different shard with the same shard count, because that shard's flags
+-- cannot belong to this shard.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

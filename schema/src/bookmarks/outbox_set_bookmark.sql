@@ -1,5 +1,6 @@
--- Stores a bookmark. Unless it renews the bookmark, it writes only a change, because a long snapshot would keep every
--- version of the row.
+-- Stores a bookmark, which is the point at which a repeated scan can start. If "renews" is true, the bookmark's lifetime
+-- starts again. If it is false, an unchanged bookmark is not written, because a long-lived snapshot would keep VACUUM from
+-- removing the old versions of the row.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,7 @@
+-- Writes a heartbeat, and records what the calling connector supports, which the connector declares in two settings.
+-- outbox.healthy_age is set only by a connector that deletes safety copies. outbox.parks is true if the connector releases
+-- held events, and false if it sends only spilled events. Only a call from a relay may record that spilled events are not
+-- being sent (is_served), so that an operator's manual call cannot end spilling while the connector is down.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

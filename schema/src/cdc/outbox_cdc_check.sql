@@ -1,5 +1,6 @@
--- Kinds of rows: the connector key of a problem that prevents streaming; "outbox" and "heartbeat" for the tables in
--- the publication; "warning" and "gap" for the connector's log.
+-- Checks a slot and a publication for the connector, and returns one row for each result. For a problem that prevents
+-- streaming, "kind" is the connector setting at fault, such as slot.name. The kinds "outbox" and "heartbeat" name the
+-- tables that are in the publication. The kinds "warning" and "gap" are messages for the connector's log.
 CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
--- Decides which logical decoding messages are meant for a slot. Every slot receives every message, and any role can
--- write one.
+-- Decides which logical decoding messages are meant for a slot. The connector needs this check because every slot receives
+-- every message, and any role can write a message.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

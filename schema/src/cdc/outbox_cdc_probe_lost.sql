@@ -1,3 +1,5 @@
+-- Records that a probe did not arrive through the slot. If this fault has already been reported and still lasts, the text
+-- of the possible gap is not replaced, because the first report names the earlier start of the gap.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Stored LSNs that lie beyond the current end of the WAL are ignored, because they come from the WAL of another server or
+-- timeline.
 CREATE FUNCTION outbox_cdc_watch(slot text)
 RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
 LANGUAGE sql SECURITY DEFINER

@@ -1,4 +1,7 @@
--- Returns what the operator has to do next. The checks are in the order of the resharding procedure.
+-- Returns what the operator has to do next before the number of shards can be changed, or NULL. The checks are in the order
+-- of the resharding procedure. One check waits for REPEATABLE READ and SERIALIZABLE transactions that are older than the
+-- new publications. Such a transaction cannot see these publications, so it would keep its events in the table as fallback
+-- rows.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text
 LANGUAGE sql

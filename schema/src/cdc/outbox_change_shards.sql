@@ -1,7 +1,12 @@
 -- Changes the number of shards without a lock. The new connectors continue where the old ones have stopped, so no
--- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all that lies before
--- the new ones. The order holds, because the old connectors have stopped before a new one starts. See
+-- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all the WAL before the
+-- start of the new slots. Events stay in order, because the old connectors have stopped before any new connector starts.
+-- See
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+--
+-- The new slots are advanced to the LSN that all old slots have confirmed. Events that a faster old shard has delivered
+-- beyond that LSN are delivered again. The state of outbox_mark_published in outbox_marks stays valid, because an old shard
+-- has published each row before that LSN, and a new shard publishes each later row.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'

@@ -1,6 +1,8 @@
--- Returns the server's system identifier and timeline. Aurora does not support pg_walfile_name. From a promotion until
--- the next checkpoint, only the recovery record has the new timeline. That checkpoint clears the record, so the record
--- is read first.
+-- Returns the server's system identifier and timeline. The timeline could be taken from the result of pg_walfile_name, but
+-- Aurora does not support that function, so it is read from the control file. From a promotion until the next checkpoint,
+-- only pg_control_recovery() shows the new timeline. That checkpoint clears the value there, and pg_control_checkpoint()
+-- shows it instead. pg_control_recovery() is therefore read first, so that a checkpoint between the two reads cannot hide
+-- the new timeline.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

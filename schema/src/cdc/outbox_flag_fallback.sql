@@ -1,3 +1,5 @@
+-- Marks outbox rows as fallback rows, by inserting a flag for each into outbox_fallback. It locks that table before it
+-- reads the LSN, because outbox_advance_flag_bookmark relies on the lock to detect flags that are not committed yet.
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void

@@ -1,5 +1,6 @@
--- Checks the slot and the publication of each shard. The conditions are those under which outbox_write deletes its row.
--- For speed, that function tests them without building a message. RelayObstacleIT checks that the two agree.
+-- Checks the slot and the publication of each shard. outbox_write tests the same conditions to decide whether it may delete
+-- its row, or must keep it as a fallback row. For speed, outbox_write does not call this function, which builds a message.
+-- RelayObstacleIT checks that the two functions agree.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text

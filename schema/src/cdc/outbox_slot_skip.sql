@@ -1,4 +1,6 @@
--- Reads the slot before the relay's record, because the relay writes them in the opposite order.
+-- Detects that a slot has moved beyond outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. The relay
+-- updates relay_lsn first, and then confirms the LSN to the slot. This function reads the two in the opposite order, so
+-- that it cannot mistake a concurrent confirmation for skipped WAL.
 CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

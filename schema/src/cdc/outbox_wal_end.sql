@@ -1,5 +1,7 @@
--- Without logical replication, Aurora raises an error in pg_current_wal_insert_lsn(). No logical slot exists then,
--- and changing wal_level takes a restart, so the last checkpoint lies after all older slots and before all later ones.
+-- Returns the current end of the WAL. If wal_level is not logical, it returns the LSN of the last checkpoint instead,
+-- because pg_current_wal_insert_lsn() then raises an error on Aurora. That LSN is good enough: no logical slot exists at
+-- such a wal_level, and changing wal_level takes a restart. The last checkpoint therefore lies after all slots that existed
+-- earlier, and before all slots that are created later.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -22,7 +22,8 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- The flags have a table of their own, so that neither the outbox tables nor the transient write path change.
+-- Each row of this table is a flag, which marks a row of an outbox as a fallback row. The flags are not a column of the
+-- outbox, so that they affect neither the outbox tables nor the way in which a transient event is written.
 CREATE TABLE outbox_fallback (
   outbox_table      regclass NOT NULL,
   lsn               pg_lsn   NOT NULL,
@@ -48,7 +49,7 @@ COMMENT ON COLUMN outbox_fallback.retained IS
 CREATE TABLE outbox_heartbeat (
   slot_name         text        NOT NULL,
   beat_at           timestamptz NOT NULL,
-  lsn               bigint      NOT NULL, -- Debezium logs a warning for each pg_lsn column
+  lsn               bigint      NOT NULL, -- not pg_lsn, because Debezium logs a warning for each pg_lsn column
   system_identifier bigint      NOT NULL,
   acknowledged      timestamptz,
 
@@ -69,13 +70,14 @@ CREATE TABLE outbox_reads (
   PRIMARY KEY (slot_name, outbox_table)
 );
 
--- OWNED BY only makes the sequence change owner, and be dropped, with the other objects.
+-- The sequence has nothing to do with the column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
+-- is dropped, together with the table.
 CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
 COMMENT ON SEQUENCE outbox_separator IS
   'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
 
--- Liquibase's drop-first drops a table and then its sequence, which fails, unless the default of the owning column
--- names the sequence. Every insert supplies this column, so the default is never evaluated.
+-- Liquibase's drop-first drops a table and then its sequence, which fails unless the default of the owning column names the
+-- sequence. This default exists only for that reason. Every insert supplies the column, so the default is never evaluated.
 ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');
 
 COMMENT ON TABLE outbox_reads IS 'Private: what OutboxCdcSource has read from each outbox.';

@@ -1,3 +1,6 @@
+-- An event is not copied if its row is still in the outbox, as a retained row is, or if its writer has already stored a
+-- safety copy. The LSN of a writer's copy lies between the event and its commit, so only that range of outbox_copies is
+-- searched.
 CREATE FUNCTION outbox_cdc_copy(
   slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
 RETURNS bigint

@@ -1,5 +1,7 @@
--- A transaction that is open when the rule for copying changes can have events without copies. outbox_beat therefore
--- postpones enabled_at until these have ended. A crash ends them too, so the list needs no logged table.
+-- Records that the rule for when writers store safety copies has changed, and lists the transactions that are open. Such a
+-- transaction can have written events without copies. outbox_beat therefore keeps moving enabled_at, the time from which
+-- the new rule counts, forward until the listed transactions have ended. The list is kept in the unlogged table
+-- outbox_bookmarks. A crash empties that table, but it also ends the transactions.
 CREATE FUNCTION outbox_note_new_rule(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

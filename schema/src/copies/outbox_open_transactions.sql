@@ -1,3 +1,5 @@
+-- If the role may not read pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also
+-- includes the transactions of other databases, which errs on the safe side.
 CREATE FUNCTION outbox_open_transactions() RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

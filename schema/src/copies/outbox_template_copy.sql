@@ -1,5 +1,8 @@
 -- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
 -- aggregate_id and event.
+--
+-- The statement reads the WAL insert position for each copy. Inserting a copy itself writes WAL, so the copies of one call
+-- get rising LSNs.
 CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

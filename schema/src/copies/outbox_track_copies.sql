@@ -1,3 +1,5 @@
+-- If safety copies exist before the slot is added, they were made for another slot, and this slot cannot be assumed to
+-- deliver their events. read_from is then NULL instead of 0/0.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

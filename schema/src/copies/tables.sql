@@ -48,8 +48,9 @@ COMMENT ON COLUMN outbox_copying.spilled_at IS
 COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
--- These values are not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail
--- once its type changes.
+-- These values have their own table instead of a new column in outbox_registry. outbox_entry returns a row of
+-- outbox_registry, and on PostgreSQL 18, a database session that has called that function would fail once the row type
+-- changes.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,
   copy_after interval

@@ -1,3 +1,10 @@
+-- Stores events in outbox_held, where the column "place" gives their order. After a restart of the relay, the slot sends
+-- events again that are already stored, and also earlier events that were still on their way to Kafka. To restore the order
+-- of the slot, an event that is already stored is moved to a new place at the end.
+--
+-- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
+-- only while no event is on its way to Kafka, and does not receive it again. A stored fallback row, and the events of its
+-- aggregate before it, therefore keep their places.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

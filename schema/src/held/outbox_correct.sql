@@ -1,3 +1,6 @@
+-- A corrected event keeps its place in the order of outbox_held, so the later events of its aggregate stay behind it. The
+-- slot can send the original event again, so the original is recorded in outbox_held_discards to keep it from being
+-- published.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,7 @@
+-- A corrected event keeps its place in the order of outbox_held, and its aggregate_hash. The slot can send the original
+-- event again, so the original is recorded in outbox_held_discards to keep it from being published. The conditions of the
+-- first UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on
+-- event_id, whatever the statistics say.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE

@@ -61,7 +61,7 @@ final class ClusterWatch implements AutoCloseable {
    * One poll of a connector.
    *
    * @param slot the connector's slot as configured, or else from the connector's settings
-   * @param earlierOffset the offset of an earlier poll if this one requested none; only for display
+   * @param earlierOffset the offset that an earlier poll read, if this poll did not request the offset; it is used only for display
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -114,7 +114,7 @@ final class ClusterWatch implements AutoCloseable {
             : Discovery.failed(Reason.NOT_APPLICABLE, NOT_POLLED);
   }
 
-  /** Provides the slots with which the next poll of a server compares the connectors' offsets. */
+  /** Stores the newest sample of a database server. The next poll of that server's connectors compares their offsets with the slots in this sample. */
   void compareWith(String server, ServerSample sample) {
     matches.see(server, sample);
     samples.put(server, sample);
@@ -156,7 +156,7 @@ final class ClusterWatch implements AutoCloseable {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
-    // Deleted connectors stay until others replace them, so that the advice has their names.
+    // If all connectors have been deleted, keep watching them until other connectors are found, so that the monitor's advice can name the deleted connectors.
     if (!found.foundNone() || watched.connectors().isEmpty()) {
       watched = found;
     }
@@ -273,7 +273,7 @@ final class ClusterWatch implements AutoCloseable {
         result != null && result.isAbsent() && !isStale(result) ? worker : null);
   }
 
-  /** Restarts a connector's failed tasks if that is enabled and due, and there is no objection. */
+  /** Restarts a connector's failed tasks if restarts are enabled and a restart is due. If {@code objection} is present, it says why a restart could skip events, and no task is restarted. */
   void restartIfDue(ConnectSample sample, Optional<String> objection) {
     TaskRestarter enabled = restarter;
     if (enabled != null) {

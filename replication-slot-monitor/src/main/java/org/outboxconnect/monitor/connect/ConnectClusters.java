@@ -15,8 +15,7 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * All configured Kafka Connect clusters. A cluster is polled together with each server that has a
- * slot of one of its connectors. Thread-safe.
+ * All configured Kafka Connect clusters. Whenever the monitor polls a database server, it also polls the clusters whose connectors read a slot on that server. Thread-safe.
  */
 public final class ConnectClusters implements AutoCloseable {
 
@@ -36,8 +35,8 @@ public final class ConnectClusters implements AutoCloseable {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
-            new ThreadPoolExecutor.DiscardPolicy()); // the client outlives close briefly
-    if (configs.isEmpty()) { // an HttpClient starts a thread at once
+            new ThreadPoolExecutor.DiscardPolicy()); // the HttpClient briefly outlives close()
+    if (configs.isEmpty()) { // create no HttpClient, because it would start a thread at once
       this.clusters = List.of();
     } else {
       HttpClient http = http(client);

@@ -22,7 +22,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 /** Reads the connectors of one cluster. Not thread-safe. */
 final class ConnectorProbe {
 
-  /** Limits all requests about one connector together; shorter than the default poll interval. */
+  /** The total time allowed for all requests about one connector. It is shorter than the default poll interval. */
   static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
@@ -43,9 +43,7 @@ final class ConnectorProbe {
   /**
    * Polls one connector.
    *
-   * <p>It requests the configuration first: a worker that has lost its group cannot serve it, so
-   * the client fails over instead of accepting that worker's stale status. It requests the offsets
-   * last, so that a slot that was read earlier does not appear to be ahead of them.
+   * <p>This method requests the configuration first. A worker that has lost its Connect group cannot serve the configuration, so the REST client fails over to another worker instead of accepting a stale status. The offsets are requested last, so that they are newer than the slot's position, which was read earlier. With older offsets, the slot could wrongly appear to be ahead of the connector.
    */
   Reading<ConnectSample> read(String connector) {
     return read(connector, true);
@@ -96,7 +94,7 @@ final class ConnectorProbe {
         : Optional.empty();
   }
 
-  /** Whether a new listing lacks the connector. HTTP 404 alone can also mean a wrong URL. */
+  /** Requests the list of all connectors, and returns whether the connector is missing from it. An HTTP 404 for the connector would not prove that, because a wrong URL also causes a 404. */
   boolean isAbsent(String connector) {
     Reading<Json> fresh = get(LISTING, TimeLeft.of(TIMEOUT));
     if (fresh.value().isPresent()) {

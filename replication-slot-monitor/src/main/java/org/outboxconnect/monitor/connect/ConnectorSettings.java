@@ -51,7 +51,7 @@ record ConnectorSettings(ConnectorModel model) {
             .equals(List.of(other.model.slot(), other.model.host(), other.model.port()));
   }
 
-  /** Whether the slot follows Connect's offsets. In other flush modes it may be ahead of them. */
+  /** Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets. With Debezium's other flush modes, the slot may be ahead of the offsets. */
   boolean confirmsByOffsets() {
     return model.kind() == ConnectorModel.Kind.CDC
         || (!model.isPolling()
@@ -68,7 +68,7 @@ record ConnectorSettings(ConnectorModel model) {
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
         // Take the LSN of the newest commit or, before the first commit, of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
-        .filter(lsn -> lsn > 0) // OutboxCdcSource stores 0 with its first fallback rows
+        .filter(lsn -> lsn > 0) // OutboxCdcSource's first fallback rows have the offset 0
         .findFirst()
         .map(Lsn::new);
   }

@@ -20,13 +20,11 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * The connectors that a cluster's listing attributes to the monitored databases. Only an equal
- * host, port and database count: on a shared cluster, other services use the same slot names and
- * the same placeholders. The connector of a one-table setup can also be identified by its offset.
+ * The connectors of a Connect cluster that were found to read the monitored databases. A connector belongs to a database only if its settings name the same host, port and database. An equal slot name or configuration placeholder is not enough, because other services on a shared cluster use the same slot names and placeholders. The connector of a one-table setup can also be identified by its offset.
  *
  * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
- * @param foundNone whether the listing has no connector that could belong to one
+ * @param foundNone whether the cluster has no connector that could belong to a monitored database
  */
 record Discovery(
     List<Connector> connectors,
@@ -51,7 +49,7 @@ record Discovery(
     Set<String> otherAddress = new TreeSet<>();
     for (ServerConfig server : cluster.discoverFor()) {
       if (server.access().isStore()) {
-        continue; // its connectors hide their URL, so they have to be configured
+        continue; // not PostgreSQL: its connectors hide their URL, so the operator must list them
       }
       DatabaseUrl url = new DatabaseUrl(server.access().url(), server.access().user(), Map.of());
       for (String name : listing.fields().keySet()) {

@@ -14,9 +14,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
 
 /**
- * Identifies the connector of a one-table setup whose settings do not show its database, because
- * they have placeholders or another name of the host. A connector's offset lies between its slot's
- * confirmed LSN and the end of WAL, whereas the LSNs of another server are unrelated. A match is
+ * Identifies the connector of a one-table setup whose settings do not show its database, because the settings contain placeholders or another name of the host. This class matches a connector to a server if the connector's offset lies between the slot's confirmed LSN and the end of that server's WAL. The offset of a connector that reads another server is unrelated to these LSNs. A match is
  * remembered, because a fault can remove the slot or the offset.
  *
  * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the cluster.
@@ -55,8 +53,7 @@ final class OffsetMatches {
   }
 
   /**
-   * Looks for the connector of each slot that has none yet. If several connectors fit, it accepts
-   * none.
+   * Looks for the connector of each slot whose connector is not known yet. If the offsets of several connectors fit a slot, none of these connectors is accepted.
    *
    * @param known the connectors that are already identified
    * @return whether there is a new match

@@ -10,10 +10,9 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Decides when to request the offsets of one running connector. Connect logs several whole
- * configurations for each such request.
+ * Decides when to request the offsets of one running connector. The monitor makes this request rarely, because Connect logs several whole configurations each time.
  *
- * <p>An offset that fits its slot keeps fitting while the same connection reads that slot: the slot
+ * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. Once the offset fits, it keeps fitting while the same connection reads that slot: the slot
  * cannot be recreated or advanced, and the offsets cannot be changed, before that connection ends.
  * Not thread-safe.
  */
@@ -22,8 +21,7 @@ final class OffsetSchedule {
   static final Duration INTERVAL = Duration.ofMinutes(20);
 
   /**
-   * How long the offsets of a new connection are watched. It may belong to another reader, which
-   * advances the slot past them only once it confirms something.
+   * How long the offsets are requested at every poll after a new connection has started to read the slot. The connection may belong to a program other than the connector. That becomes visible only when the program confirms an LSN, and so advances the slot past the connector's offset.
    */
   private static final Duration PROBATION = Duration.ofMinutes(2);
 
@@ -43,7 +41,7 @@ final class OffsetSchedule {
   }
 
   /**
-   * The first and the last of the consecutive polls at which the offset did fit a reader's slot.
+   * A series of consecutive polls at which the offset fitted the slot and the same connection read the slot. {@code since} is the time of the first poll, and {@code at} is the time of the last.
    */
   private record Match(Reader reader, Instant since, Instant at) {}
 

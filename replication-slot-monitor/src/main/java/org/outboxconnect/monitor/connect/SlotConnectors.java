@@ -50,8 +50,7 @@ public final class SlotConnectors {
   /**
    * Polls the connectors, and waits at most three seconds.
    *
-   * @return the fresh samples by slot; those from before this call have no offset, because the slot
-   *     may have advanced since
+   * @return the connectors' samples that are not stale, by slot name. A sample that was requested before this call is returned without its offset, because the slot may have advanced since then.
    */
   public Map<String, ConnectSample> read() {
     slotsRead = System.nanoTime();

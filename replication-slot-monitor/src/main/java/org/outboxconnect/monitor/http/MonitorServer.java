@@ -21,8 +21,7 @@ import org.outboxconnect.monitor.status.StatusBoard;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * Serves the status page, metrics, JSON and health checks over HTTP from the status board, so no
- * request queries a database. Thread-safe. It holds its address from {@link #bind}, and serves from
+ * Serves the status page, metrics, JSON and health checks over HTTP. Every response is built from the results of the latest polls, which the {@link StatusBoard} supplies, so no request queries a database. Thread-safe. It holds its address from {@link #bind}, and serves from
  * {@link #serve} until {@link #close}.
  *
  * <p>It has no authentication or encryption: responses contain names and figures, never rows or

@@ -70,8 +70,7 @@ record Fields(JsonGenerator json) {
   }
 
   /**
-   * Writes a number. JSON has no infinity, so that is written as null, and a sibling field marks
-   * it.
+   * Writes a number. JSON has no infinity, so an infinite value is written as null. {@link #endless} adds a second field that says whether the value is infinite.
    */
   Fields number(String name, @Nullable Double value) throws IOException {
     if (value == null || value.isInfinite() || value.isNaN()) {
@@ -85,8 +84,7 @@ record Fields(JsonGenerator json) {
   }
 
   /**
-   * Writes seconds that may be infinite, in which case they are null and {@code name_infinite} is
-   * true.
+   * Writes a number of seconds that may be infinite, as the fields {@code <name>_seconds} and {@code <name>_infinite}. For an infinite value, the first field is null and the second is true.
    */
   Fields endless(String name, @Nullable Double seconds) throws IOException {
     return number(name + "_seconds", seconds)

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param type type in OpenMetrics
  * @param unit its unit; null if it has none
  * @param help its help text, a sentence without a full stop
- * @param labels names of its labels, that of a state set included
+ * @param labels the names of its labels; for a state set, they include the label that holds the state
  * @param lasting whether its series keep their last value while the status is stale
  */
 record Family(

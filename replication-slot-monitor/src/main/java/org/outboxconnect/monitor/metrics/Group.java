@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics about one kind of object, which share their labels. Measurements are omitted while
- * the object is stale or the value is unknown. States keep their last value, so that an alert about
+ * The metrics about one kind of object, which share their labels. An object is stale if its server has not been polled successfully for several intervals. Measurements are omitted while the object is stale or the value is unknown. Metrics that report a state keep their last value, so that an alert about
  * a lost slot does not resolve when the server goes down.
  *
  * @param <T> the type of the measured object

@@ -13,9 +13,9 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.StatusBoard;
 
 /**
- * Exposes the board's status to a registry at scrape time; a scrape queries no server. Thread-safe.
+ * Exposes the monitor's current status, which the {@link StatusBoard} supplies, to a Prometheus registry at scrape time; a scrape queries no server. Thread-safe.
  *
- * <p>An unknown value is absent, never 0. While a server is stale, its measurements are absent and
+ * <p>An unknown value is absent, never 0. While a server is stale, which means that no recent poll of it has succeeded, its measurements are absent and
  * its states keep their last value. Label values are bounded by the configuration, the servers'
  * slots and constants in the code.
  */
@@ -41,7 +41,7 @@ public final class StatusMetrics implements MultiCollector {
   private final StatusBoard board;
 
   /**
-   * A group with its heading in the documentation and its place in the status.
+   * A group of metrics, with its heading in the documentation and the function that finds the objects that it measures.
    *
    * @param title the heading
    * @param group names and values

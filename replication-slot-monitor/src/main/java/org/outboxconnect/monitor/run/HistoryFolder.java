@@ -15,12 +15,11 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 import org.outboxconnect.monitor.history.HistoryFile;
 
-/** The directory of the history files, one per server. One monitor locks it until it is closed. */
+/** The directory of the history files, one per server. This object locks the directory against other monitors until {@link #close} is called. */
 final class HistoryFolder implements AutoCloseable {
 
   /**
-   * The name of the lock file. It is never deleted: otherwise two monitors could each lock a
-   * different file of this name.
+   * The name of the lock file. The file is never deleted. If it were deleted and created again, two monitors could each lock a different file of this name.
    */
   static final String LOCK = "monitor.lock";
 
@@ -69,7 +68,7 @@ final class HistoryFolder implements AutoCloseable {
       Files.createDirectories(folder);
       tryOut(folder);
       for (Path one : made) {
-        Files.delete(one); // it would be owned by the checking user, not the monitor's
+        Files.delete(one); // if kept, it would belong to this user instead of the monitor's user
       }
     } catch (IOException | SecurityException refused) {
       throw unwritable(folder, refused);
@@ -87,7 +86,7 @@ final class HistoryFolder implements AutoCloseable {
     try {
       locked = channel.tryLock() != null;
     } catch (OverlappingFileLockException ofThisProcess) {
-      // Refused below, like the lock of another process.
+      // This process already holds the lock. The code below reports that in the same way as a lock that another process holds.
     } finally {
       if (!locked) {
         channel.close();

@@ -68,7 +68,7 @@ public final class Monitor implements AutoCloseable {
    */
   public static Monitor start(MonitorConfig config, InstantSource clock) {
     Monitor monitor = new Monitor(config, clock);
-    // Every loop reports on all servers, so none starts before all are prepared.
+    // After each poll, a server's loop reports the status of all servers. No loop may therefore start before all servers are prepared.
     List<Runnable> starts = config.servers().stream().map(monitor::prepare).toList();
     starts.forEach(Runnable::run);
     return monitor;

@@ -107,7 +107,7 @@ final class ServerWatch {
     Reading<ServerSample> reading = poll.apply(processor.history());
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
-      // Offsets are read after the slot, so a slot that is ahead of them really is ahead.
+      // The connectors' offsets are read after the slots. If a slot is ahead of its connector's offset, the cause therefore cannot be that the offset was read too early.
       ServerSample sample = known.found().withConnectors(connectors.read(known.found()));
       SampleProcessor.Result result = processor.process(sample, took);
       connectors.judged(result.look().slots());

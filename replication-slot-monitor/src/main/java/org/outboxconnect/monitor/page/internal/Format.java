@@ -71,7 +71,7 @@ final class Format {
    * 1.2 GiB}.
    */
   static String evidence(Evidence evidence) {
-    // The JSON name made_anew_seconds has been released, so only the page uses a clearer name.
+    // The name made_anew_seconds is part of the released JSON format and cannot change there, so only the page replaces it with a clearer name.
     String name = evidence.name().replace("made_anew", "since_recreated").replace('_', ' ');
     if (name.endsWith(" bytes")) {
       return name.replaceFirst("bytes$", Human.bytes(evidence.value()));

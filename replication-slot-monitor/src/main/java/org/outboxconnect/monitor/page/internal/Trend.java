@@ -13,7 +13,7 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.status.SlotStatus;
 
 /**
- * The chart of a slot's retained WAL, in a box of 320 by 80. Only the past is drawn to scale.
+ * The chart of a slot's retained WAL, in a box of 320 by 80. Only the history is drawn to scale on the time axis. The forecast, which is a line to the size limit, has a fixed width.
  *
  * @param points at least two, oldest first
  * @param limit the size limit in bytes, if the slot is forecast to reach it
