@@ -1,3 +1,9 @@
+-- Returns the LSN of a held event along with its ID, because the two identify the event. Its column "place" does not,
+-- because it changes when the slot sends the event again.
+--
+-- Unpublished rows are listed only if they are parked or the outbox is polled, because under CDC an unpublished row may
+-- already have been sent. If outbox_correct has changed a parked row's aggregate type, the stored reason refers to the old
+-- type, so the reason is shown as "corrected".
 CREATE FUNCTION outbox_pending_events(outbox regclass)
 RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER

@@ -1,5 +1,9 @@
 -- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
 -- so that the relay omits the event if the slot redelivers it.
+--
+-- It first increments operator_changes, which makes the relay read all its held events again. That update comes first so
+-- that the tables are locked in the same order as in outbox_cdc_hold. The safety copies of the resolved events are deleted,
+-- because recovery would restore a discarded event, or the original of a corrected event, from its copy.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- No column is named aggregate_type, by which readers of a publication of all tables recognize an outbox.
+-- This table deliberately has no column named aggregate_type. Programs that read a publication of all tables recognize an
+-- outbox by that column, and must not mistake this table for an outbox.
 CREATE TABLE outbox_held (
   slot_name text NOT NULL,
   place bigint NOT NULL,

@@ -1,5 +1,6 @@
--- Returns the position above which the slot has seen every row of the outbox. It is NULL if no baseline is recorded, or
--- if the recorded one belongs to another server, slot, publication or number of shards.
+-- Returns the outbox's baseline: the value of the column "position" above which every row was written after the slot
+-- existed, so that the slot has seen it. The result is NULL if no baseline is recorded, or if the recorded baseline belongs
+-- to another server, slot, publication or number of shards.
 CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,4 +1,7 @@
--- Deletes old published rows, except those that wait for a replay. It also accepts an adopted table.
+-- Deletes old published rows, except those that wait for a replay. It also accepts an adopted table, which is an
+-- application's own table whose inserts a trigger forwards to an outbox. The function checks that the cutoff is in the
+-- past, instead of checking that "keep" is positive: '1 month -29 days' is positive, but can give a cutoff in the future.
+-- The DELETE repeats its conditions, because two partitions can each have a row with the same id.
 CREATE FUNCTION outbox_cleanup(
   keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
 ) RETURNS integer

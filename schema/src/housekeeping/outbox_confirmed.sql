@@ -1,5 +1,6 @@
 -- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
--- has no slot. That shard's next slot may be behind, so its rows would not be published.
+-- has no slot. The LSN of the remaining shards would be misleading in that case: the missing shard may be behind them, so
+-- its rows up to that LSN may not have been published.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,8 @@
--- Discards the baseline if there are fallback rows above it and no relay has registered, or if a partition was attached
--- with rows above it. Debezium's PostgresConnector does not publish fallback rows, and nothing else shows that its slot
--- was recreated.
+-- Discards an outbox's baseline, the position above which the slot is assumed to have seen every row, if that assumption no
+-- longer holds. This happens in two cases. In the first, there are fallback rows above the baseline and no relay has
+-- registered, as with Debezium's PostgresConnector. That connector does not publish fallback rows, and these rows are the
+-- only sign that its slot was recreated. In the second case, a partition was attached that already had rows above the
+-- baseline.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -22,6 +22,8 @@ $function$;
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
   'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
 
+-- Returns false on a standby, so that outbox_mark_published goes on to its first write. That write fails with the error for
+-- a read-only transaction, by which schedulers recognize a standby.
 CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -41,9 +43,14 @@ COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
 -- Marks the rows that the previous call recorded, records the next batch, and returns how many it marked. It needs two
--- phases, because no row says when it was committed. First it records the visible rows and then the end of the WAL,
--- which all their commits precede. It marks them once the slot has confirmed that LSN. See
+-- phases, because no row says when it was committed. One call records the visible rows, and then reads the end of the WAL,
+-- so the commits of all these rows lie before that LSN. A later call marks the rows once the slot has confirmed that LSN.
+-- See
 -- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+--
+-- A recorded LSN beyond the current end of the WAL comes from another server or timeline, and is ignored. Held events must
+-- not be marked. outbox_held is read only after the slot's position, because the relay stores a held event there before it
+-- lets the slot advance past the event.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql

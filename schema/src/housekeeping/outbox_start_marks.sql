@@ -1,4 +1,5 @@
--- Records a new baseline for an outbox, and discards the rows that were recorded for marking. The position is read
+-- Records a new baseline for an outbox, which is the position above which the slot has seen every row. It also clears the
+-- list of rows that outbox_mark_published was about to mark. The position is read
 -- after the caller has seen the slot, so a row with a higher position is committed after the slot was created.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql

@@ -1,4 +1,5 @@
--- This small, frequently updated table lets outbox_mark_published tell a slot's rows from those of the slot before it.
+-- This small, frequently updated table lets outbox_mark_published distinguish the rows that the current slot has seen from
+-- the rows that were written before that slot was created.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,

@@ -31,7 +31,8 @@ COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
 
 -- Makes one attempt, in one transaction, to drop an empty partition. It returns why the partition was kept, or NULL. It
--- never waits for long, because all consumers queue behind a lock request.
+-- never waits for long, because all consumers queue behind a lock request. It does not even request the lock if a
+-- transaction that is older than a second uses the inbox, because such a transaction may run for much longer.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

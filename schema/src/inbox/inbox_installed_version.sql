@@ -1,4 +1,6 @@
--- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+-- scripts/migration sets the version number in the body. Roles that may not call this function read the number from its
+-- source text in pg_proc, so the SELECT line must keep its form. The second comment in the body exists for migration V8,
+-- which drops a leftover copy of this function only if its source contains the quoted text.
 CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,7 @@
+-- Deletes the dead letters of applied messages only in the first call of a run, because that step reads all of
+-- inbox_parked. In a partitioned inbox, the function truncates whole partitions where it can. It deletes single rows only
+-- from the default partition, and from old partitions that cannot be truncated because they hold a message that arrived
+-- late.
 CREATE FUNCTION inbox_prune_until(
   until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
   OUT deleted integer, OUT reached timestamptz
@@ -57,8 +61,8 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
 -- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
--- and applied at another. Its dead letter outlives every retention of the source topic, and a redrive would apply it
--- again once the inbox has pruned its ID.
+-- and applied at another. The dead letter remains, however short the retention of the source topic is. If it were not
+-- deleted here, a redrive would apply the message again once the inbox has pruned its ID.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

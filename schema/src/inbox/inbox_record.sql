@@ -2,9 +2,12 @@
 -- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
 -- when the plain insert fails, because duplicates are older than the rest, and version 7 IDs sort by age.
 --
--- Both statements insert in the order of the IDs, or two batches that overlap could wait for each other.
+-- Both statements insert in the order of the IDs. Without that order, two batches that overlap could deadlock. The function
+-- also turns synchronous_commit on if it is off: the caller commits a Kafka offset after this transaction, so a crash must
+-- not undo the transaction.
 --
--- The function has no search_path of its own, so it finds the inbox that an INSERT of its caller finds. It has only the
+-- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
+-- statements. It has only the
 -- caller's privileges.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE

@@ -1,4 +1,4 @@
--- Requires a database in UTF8. The consumer looks up the key of every record, and would fail at one that the encoding
+-- Requires a database in UTF8. The consumer looks up the key of every record, and would fail on a key that another encoding
 -- cannot represent.
 DO $block$
 BEGIN
@@ -11,8 +11,8 @@ BEGIN
 END
 $block$;
 
--- Lets monitors read the dead letters, but neither their keys nor their IDs. Without USAGE on the schema, a grant on
--- the table has no effect.
+-- Lets monitors read the dead letters, but neither their keys nor their IDs. The block below also grants USAGE on the
+-- schema, without which the grant on the table would have no effect.
 GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
 DO $block$
 BEGIN

@@ -17,7 +17,8 @@ CREATE TABLE inbox (
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
--- Truncation takes an exclusive lock, for which a standby cancels queries.
+-- Vacuum must not truncate the table. Truncation takes an exclusive lock, and a standby cancels queries to replay that
+-- lock.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
 -- This is a B-tree index, because the cheaper BRIN reads the whole table again once freed pages have been reused.
@@ -43,7 +44,7 @@ CREATE TABLE inbox_progress (
   CONSTRAINT inbox_progress_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT inbox_progress_finished_is_started CHECK (finished_to <= started_to)
 ) WITH (
-  fillfactor = 50, -- each row is updated twice a batch: on its page, without the index
+  fillfactor = 50, -- leaves room for HOT updates, because each row is updated twice per batch
   vacuum_truncate = off, toast.vacuum_truncate = off);
 
 COMMENT ON TABLE inbox_progress IS

@@ -1,3 +1,10 @@
+-- The script admin/1_roles.sql of the first release would change the owner of only some tables, so it must not succeed on
+-- this schema. That script grants privileges on every routine named outbox_emit as if it were a function. To make the
+-- script fail, this function creates an empty procedure with that name, unless the outbox already belongs to the shared
+-- role outbox_owner.
+--
+-- The procedure's body has the text "-- Made by outbox_create" in its second line. With that text, outbox_regenerate
+-- accepts the procedure as ours. In the first line, the text would mark the procedure as a write function.
 CREATE FUNCTION outbox_align_owners() RETURNS regrole
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Grants SELECT on a new table explicitly. Default privileges cannot do this, because a table is created by an
+-- Grants SELECT on a new table to the roles that back up the installation. Default privileges cannot do this, because a
+-- table is created by an
 -- administrator and only then given to its owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -21,8 +22,9 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- Finds the roles that can read three objects, which stand for all others: outbox, outbox_copies and outbox_separator.
--- outbox_copies has the payloads of every outbox, and only a dump reads the sequence outbox_separator.
+-- Finds the roles that back up the installation. A role counts if it can read outbox, outbox_copies and outbox_separator.
+-- These three objects are enough to decide: a role that can read outbox_copies already sees the payloads of every outbox,
+-- and only a dump has a reason to read the sequence outbox_separator.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

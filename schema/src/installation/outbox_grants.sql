@@ -1,4 +1,6 @@
--- Covers the objects of one outbox, and those that all outboxes share.
+-- Lists who has privileges on the objects of one outbox, and on the objects that all outboxes share. It omits the grants
+-- that are expected: those on outbox_check_event, which the table's constraint calls for every role that changes a row, and
+-- those that let the owner of a partitioned table use the trigger function from outbox_adopt.
 CREATE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,9 @@
 -- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
--- an exclusive lock, for which a standby cancels queries such as those of pg_dump. An explicit setting stays.
+-- an exclusive lock, and to replay that lock, a standby cancels queries such as those of pg_dump. If a table already has
+-- the option vacuum_truncate, its value is kept.
 --
--- The lock that this function takes blocks neither readers nor writers. Its timeout lets an autovacuum yield.
+-- The lock that this function takes blocks neither readers nor writers. The lock_timeout is long enough for PostgreSQL to
+-- cancel an autovacuum that is in the way.
 CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Finds the objects by name alone, which is safe only for the random name of a forwarder. New migrations use
--- privileges.sql.
+-- Sets the owner of the named objects, and revokes their public privileges. It finds the objects by name alone, so it could
+-- also match a user's object. That is safe only for the trigger functions that outbox_adopt generates, whose names are
+-- random. New migrations use privileges.sql instead.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

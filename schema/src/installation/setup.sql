@@ -16,7 +16,7 @@ SELECT outbox_create_polling('outbox'::regclass);
 SELECT outbox_merge_constraints();
 
 -- Vacuum must not truncate the tables whose rows are deleted or replaced in normal operation. outbox_fallback and
--- outbox_held have to shrink, because queries skip them when they have no pages.
+-- outbox_held are left out on purpose. They have to shrink, because queries skip them when they have no pages.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',

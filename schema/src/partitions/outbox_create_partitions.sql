@@ -1,5 +1,5 @@
--- Creates each partition as a new table, and then attaches it. CREATE TABLE ... PARTITION OF would lock out all
--- writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
+-- Creates each partition as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
+-- lock out all writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer

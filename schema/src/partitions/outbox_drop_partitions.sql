@@ -71,7 +71,9 @@ $function$;
 COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
 
 -- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
--- again. It never waits for long, because all writers queue behind a lock request.
+-- again. It never waits for long, because all writers queue behind a lock request. It does not even request the lock if a
+-- transaction that is older than a second uses the table, because such a transaction may run for much longer. It locks the
+-- parent table before the partition, as other statements do, because the opposite order could deadlock.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )

@@ -4,7 +4,7 @@ CREATE FUNCTION outbox_expired_partitions(
 ) RETURNS SETOF record
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
-SET timezone = 'UTC' -- a day of keep has 24 hours
+SET timezone = 'UTC' -- so that each day in the argument "keep" has exactly 24 hours
 AS $function$
 #variable_conflict use_column
 BEGIN

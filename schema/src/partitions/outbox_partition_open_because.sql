@@ -1,5 +1,7 @@
--- Returns why a partition can still get rows, or NULL. created_at is the start of the transaction, so one that began
--- before the partition's end may still add a row.
+-- Returns why a partition can still get rows, or NULL. created_at is the start of the transaction, so a transaction that
+-- began before the partition's end may still add a row. The end is compared with now() instead of clock_timestamp(),
+-- because pg_stat_activity is a snapshot from this transaction's first look at it, and would not show transactions that
+-- began later.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

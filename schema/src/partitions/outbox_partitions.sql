@@ -3,7 +3,7 @@ CREATE FUNCTION outbox_partitions(
 ) RETURNS SETOF record
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
-SET timezone = 'UTC' -- bounds are printed and read here
+SET timezone = 'UTC' -- the function converts the partition bounds to text and parses them again
 SET datestyle = 'ISO'
 AS $function$
 BEGIN

@@ -1,6 +1,6 @@
 -- Returns an outbox's table of parked events. If there is none, it fails unless the CDC relay may hold the events
--- instead. The parameters are named like the arguments of the public functions, and errors name the function in
--- "called".
+-- instead. The parameters are named like the arguments of the public functions. "called" is the name of the public function
+-- that the user has called, which error messages show.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql

@@ -1,5 +1,5 @@
--- Accepts only a table that belongs to the outbox's owner. In a schema where others may create tables, they could have
--- put one there.
+-- Finds the table <outbox>_parked, and accepts it only if it belongs to the outbox's owner. In a schema where other roles
+-- may create tables, one of those roles could have created a table with that name.
 CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,6 +1,9 @@
--- Restoring writes WAL, which every slot of the server has to retain. A slot whose reader runs releases it after a while.
--- One that has not moved by the deadline is not waited for again, and a slow one gives up half of what it has left.
--- "reserves" has the bytes to leave to each such slot, or null for one that is ignored.
+-- Pauses the restoring of events while a slot is close to its WAL limit. Restoring writes WAL, which every slot of the
+-- server has to retain, so it could invalidate a slot. A slot whose reader is running releases that WAL after a while. By
+-- default, the function waits until each slot has half of max_slot_wal_keep_size left. A slot that has not moved by the
+-- deadline is not waited for again. If a slot has moved, but not far enough, the restore may use half of the room that the
+-- slot has left before it waits again. For each slot that has missed a deadline, "reserves" holds the bytes that must
+-- remain, or null if the slot is ignored.
 CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

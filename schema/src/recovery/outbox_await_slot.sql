@@ -1,4 +1,5 @@
--- Waits until no process reads the slot, and fails at the recovery deadline. Kafka Connect stops a task asynchronously.
+-- Waits until no process reads the slot, and fails after outbox.recovery_timeout. The wait is needed because Kafka Connect
+-- stops a task asynchronously, so a stopped connector can still hold the slot.
 CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

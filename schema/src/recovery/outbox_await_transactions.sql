@@ -1,5 +1,6 @@
 -- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
--- fails at the recovery deadline. The second round catches the transactions that were being prepared during the first.
+-- fails after outbox.recovery_timeout. It waits in two rounds, because a transaction that runs PREPARE TRANSACTION during
+-- the first round seems to have ended. The second round finds it as a prepared transaction.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Makes the writers of a slot's outboxes keep their events in the tables, by recording each outbox's last position and
+-- Starts to retire a slot, which means to move its undelivered events into the tables and then drop it. This step makes the
+-- writers of the slot's outboxes keep their events in the tables, by recording each outbox's last position and
 -- regenerating its write functions. It refuses if the slot has to be repaired first.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE

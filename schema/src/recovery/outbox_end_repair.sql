@@ -1,4 +1,7 @@
--- Records the result of a repair, after which the slot is either decodable or gone.
+-- Records the result of a repair, after which the slot is either decodable or gone. If the slot is gone, or its relay is
+-- not OutboxCdcSource, the function also deletes the outbox's entry in outbox_marks, which says which rows the slot has
+-- seen. Without OutboxCdcSource, nothing would show that the slot had been recreated by hand. Once the entry is deleted,
+-- outbox_resend sends every unpublished row again.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Records the retirement of slots: it marks the retained rows that they have delivered, and deletes their state. Call
--- it when their undelivered events are in the tables, in the transaction that drops the slots.
+-- Records that slots are retired, which means that they are dropped on purpose and writers no longer rely on them. It marks
+-- the retained rows that the slots have delivered as published, and deletes the state of the slots. Call it when their
+-- undelivered events are in the tables, in the transaction that drops the slots.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -56,7 +56,8 @@ COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
 
 -- Finds the roles that may insert and delete rows directly. Membership counts even without inheritance, because of SET
--- ROLE. A superuser can bypass every check of ours, so one counts only through the roles that were granted to it.
+-- ROLE. A superuser can bypass all of our checks anyway, so a superuser is listed only if a role that was granted to it has
+-- these privileges.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Returns the slots of an outbox, or those that the settings name, each with its publication and relay. It fails unless
+-- Returns the slots of an outbox, each with its publication and relay. The settings outbox.slot_name,
+-- outbox.publication_name and outbox.shards override the registered values. It fails unless
 -- they are safe to work on.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE

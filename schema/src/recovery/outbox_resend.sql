@@ -49,7 +49,9 @@ COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, intege
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
 -- Fails if an unpublished row has a position above the outbox's sequence, and lowers a baseline that is above the
--- sequence. A resent row takes a new position. Unless that is above the baseline, the row would be resent again.
+-- sequence. The baseline is the position above which the slot has seen every row, so only rows up to the baseline are
+-- resent. A resent row takes a new position from the sequence. If that position were not above the baseline, the row would
+-- be resent again.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

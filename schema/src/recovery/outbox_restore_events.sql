@@ -1,4 +1,6 @@
--- Copies the events that a slot holds up to an LSN into their outbox tables.
+-- Copies the events that a slot holds up to an LSN into their outbox tables. They become fallback rows, which the relay
+-- publishes in the order of the LSN that flag_lsn gives each row. It first restores the safety copies of events that the
+-- slot has skipped, because those events are older.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

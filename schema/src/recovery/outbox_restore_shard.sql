@@ -45,6 +45,15 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
   'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
 
+-- Inserts safety copies into the outbox as fallback rows. It skips an event that is held or spilled, because a second row
+-- would change the event's place in the order of delivery. The restored rows get negative positions, so that they come
+-- before all rows that writers have left in the table.
+--
+-- to_json has stored an hstore column as a JSON object, which the type hstore cannot parse. For such a column, the function
+-- appends a second member with the same name and the text form of the value. Of two members with the same name, PostgreSQL
+-- uses the last.
+--
+-- Errors are raised again with a new message, because the details of the original error contain the event's data.
 CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
@@ -132,7 +141,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- Returns the basis of the bookmark for restoring safety copies. A transaction that was open at the first pass can add
+-- Returns the basis of the bookmark for restoring safety copies. The bookmark is the LSN at which the next batch starts,
+-- and it is valid only while its basis stays the same. A transaction that was open at the first pass can add
 -- a copy before the bookmark. The basis therefore changes when all those transactions have ended, which causes a second
 -- pass.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text

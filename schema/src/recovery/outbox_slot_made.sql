@@ -1,3 +1,6 @@
+-- The function updates the registry, through outbox_end_retirement, before outbox_marks. A connector locks the two tables
+-- in the same order, so this cannot deadlock with it. The function also restores the safety copies of transactions that
+-- were still open while the slot was missing.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
 -- Fails unless the batch is at least 1 and the table is an outbox. The parameters are named like the arguments of the
--- public functions, and errors name the function in "called".
+-- public functions. "called" is the name of the public function that the user has called, which error messages show.
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -91,6 +91,11 @@ COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: p
 
 -- Creates an empty copy of a table, and returns it. If a table of that name exists, it checks that this is an outbox
 -- with a trusted owner, and returns that instead.
+--
+-- The existing table can be an outbox of ours, perhaps partitioned or with further columns, or it can be an unrelated
+-- table. The write functions run with the privileges of its owner, so the owner must be the current user or the owner of
+-- the original table. Only the first nine columns of the original are compared, because any later columns were added by the
+-- service.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

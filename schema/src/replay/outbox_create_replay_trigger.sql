@@ -20,7 +20,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
 
--- An UPDATE visits rows in any order, so they are collected here and sent at commit, in the order of their positions.
+-- Collects each row whose published_at is set to NULL in the table outbox_unmarked. The rows are not replayed at once,
+-- because an UPDATE visits rows in any order. Another trigger sends them at commit, in the order of their positions.
 CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

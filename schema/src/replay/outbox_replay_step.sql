@@ -44,7 +44,8 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Inserts copies of the rows, because the polling relay reads only committed rows. The relay takes each original's IDs
+-- Replays rows by inserting copies of them. The method for CDC, which changes the rows only within one transaction, would
+-- not work here, because the polling relay reads only committed rows. The relay takes each original's IDs
 -- and time from the copy's headers.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE

@@ -1,5 +1,6 @@
--- A slot carries only inserts. So the rows are deleted and inserted with the added headers, and then get their own
--- headers back. Other transactions see no change, and any version of the connector sends the same IDs.
+-- Replays rows through the slot. The slot carries only inserts, so the function deletes the rows and inserts them again
+-- with the added headers. It then restores their original headers with an update. Other transactions see no change, and any
+-- version of the connector sends the same IDs.
 CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

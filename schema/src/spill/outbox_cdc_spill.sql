@@ -1,3 +1,4 @@
+-- A change that names no outbox is stored under one of the slot's outboxes (default_outbox), as in outbox_cdc_hold.
 CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
   relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

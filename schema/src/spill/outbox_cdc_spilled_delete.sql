@@ -1,3 +1,6 @@
+-- The changes of a transaction that share an LSN are deleted either all or not at all, because the connector's offset
+-- identifies such a change by its number among them. Delivered retained rows that are older than the slot are marked as
+-- published here. outbox_mark_published never marks such rows, so they would otherwise be reported as missed.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

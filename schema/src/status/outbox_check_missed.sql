@@ -1,5 +1,8 @@
--- Examines the next 1,000 of the rows that outbox_missed_rows counts from. Behind a backlog, the relay moves a bookmark
--- past those that are flagged or held, so that a missed row is found even if the backlog does not shrink.
+-- Looks for missed rows, as outbox_missed_rows does, but examines only 1,000 rows per call. The candidates are the
+-- unpublished rows that were written before the slot could see them. A candidate is missed unless it is a fallback row or a
+-- held event. When the relay calls this function ("advances"), it stores a bookmark after the candidates that are not
+-- missed, and the next call continues there. A missed row behind a large backlog is therefore found even if the backlog
+-- does not shrink.
 CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

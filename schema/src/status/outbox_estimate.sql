@@ -1,5 +1,5 @@
--- Counts the rows in a sample of evenly spaced pages. That needs no statistics, which trail a growing backlog and know
--- nothing of a single outbox.
+-- Estimates a number of rows by counting them in a sample of evenly spaced pages. It does not use the planner's statistics,
+-- because they lag behind a growing backlog, and describe the whole table instead of a single outbox.
 CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

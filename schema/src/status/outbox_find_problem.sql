@@ -1,4 +1,5 @@
--- Returns the code and the message of the first problem with an outbox's adoptions, relay, slot or publication, or
+-- Returns the code and the message of the first problem with an outbox's adopted tables (see outbox_adopt), relay, slot or
+-- publication, or
 -- NULLs if there is none.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql

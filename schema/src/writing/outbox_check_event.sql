@@ -1,5 +1,13 @@
 -- Checks the event rules in a function, which is faster than separate constraints. PostgreSQL prepares a constraint
 -- again for each statement, but keeps the plans of a function.
+--
+-- The checks are skipped only while outbox_mark_published marks rows, which it announces with the setting outbox.marking. A
+-- value in published_at is not enough to skip them, because CDC also publishes a row that is inserted with that column set.
+-- A row is checked again when its published_at is reset to NULL.
+--
+-- Each rule has a placeholder constraint, CHECK (true), and the table's owner switches the rule off by dropping or
+-- replacing that constraint. A missing placeholder does not prove this intent if a placeholder has been renamed, or if the
+-- snapshot is from before outbox_merge_constraints ran. In these cases, the rule still applies.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean

@@ -1,5 +1,6 @@
--- Creates an overload of <table><mode> that converts its arguments and calls the existing form. It starts with the
--- owner and the privileges of that form. Nothing happens if the overload exists, or if that form does not.
+-- Creates an overload of <table><mode> that converts its arguments and calls the existing form. The overload is given the
+-- owner and the privileges of that form. Nothing happens if the overload already exists, or if the form to be called is
+-- missing.
 CREATE FUNCTION outbox_create_overload(
   outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE

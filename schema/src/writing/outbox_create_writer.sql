@@ -1,5 +1,10 @@
--- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges. One that would not change
--- is left alone, because an event trigger may refuse DDL to the relay that calls this.
+-- Creates or replaces one form of the write function <table><suffix>: the row form, which writes one event, or the array
+-- form. A function that exists keeps its privileges. A function that would not change is left alone, because an event
+-- trigger may refuse DDL to the relay that calls this.
+--
+-- It fails if a function with this name is not ours, even if its argument types differ, because PostgreSQL would call that
+-- function instead of ours whenever it fits a caller's arguments better. It also fails if a function of ours belongs to a
+-- role other than the table's owner, because CREATE OR REPLACE would keep that owner.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void

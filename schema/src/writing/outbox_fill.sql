@@ -1,4 +1,5 @@
--- Searches only the template for placeholders, so a part can contain any text of the user's.
+-- Replaces the placeholders in a template with the values in "parts". The inserted values are not searched for further
+-- placeholders, so they can safely contain any text that a user has supplied.
 CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

@@ -96,7 +96,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Creates a function that calls <table><mode>. It starts with the owner and the privileges of that function.
+-- Creates a function that calls <table><mode>. The new function is given the owner and the privileges of the function that
+-- it calls.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

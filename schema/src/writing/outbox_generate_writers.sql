@@ -1,5 +1,9 @@
 -- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay.
--- A write mode is a preference: if the relay would not see that form of event, the function writes one that it sees.
+-- The row form writes one event, and the array form writes several. A write mode is only a preference: if the relay could
+-- not read an event in that mode, the generated function writes the event in a mode that the relay can read.
+--
+-- Logical decoding messages are used only with one shard, because every shard would publish every message. They are also
+-- not used if a constraint of the table reads a column that a message lacks.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

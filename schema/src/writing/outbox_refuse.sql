@@ -1,5 +1,7 @@
 -- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the
--- event's content. It is STRICT: if no column is null, it is not called, and gives a NULL that coalesce passes over.
+-- event's content. The write functions call it as an argument of coalesce, and pass NULL as null_column if the event is
+-- valid. The function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce goes on to its next
+-- argument.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -14,7 +16,7 @@ $function$;
 COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
 
 -- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the
--- event's content. It is STRICT: if no rule is broken, it is not called, and gives a NULL that coalesce passes over.
+-- event's content. Like outbox_refuse_null, it is STRICT, so it does not run if broken_rule is NULL.
 CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,13 @@
 -- Returns the body of a write function's array form, which checks the arguments and then runs the given statements.
--- These see six arrays of one length, no NULL among the IDs, and no header that names a topic.
+-- The statements can rely on six arrays of the same length, no NULL among the IDs, and no header that names a topic.
 --
--- Released tools find an outbox by the text "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+-- The generated body must keep the following text, because the tools of earlier releases find an outbox by it:
+-- "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+--
+-- The body first searches the text of the headers for our header names, which is cheaper than parsing them. It also parses
+-- headers that contain a Unicode escape, because an escape could spell such a name. For a JSON payload with an explicit
+-- topic, the body checks the size itself, because the table's constraint would apply the higher limit that is meant for
+-- Base64.
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
--- Returns the statement with which an array form calls outbox_refuse_trigger. Released tools recognize V20 by this
--- function, so it has to stay.
+-- Returns the statement with which the array form of a write function calls outbox_refuse_trigger. The tools of earlier
+-- releases detect schema version V20 by the existence of this function, so it must not be removed.
 CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,5 @@
--- Generates the UUID in the same way on all server versions, although PostgreSQL 18 has uuidv7(), so that a dump can be
--- restored anywhere. It has the milliseconds, then 12 bits for the fraction of a millisecond, then random bits (RFC
+-- Generates a UUIDv7. It does not use uuidv7() of PostgreSQL 18, so that a dump can be restored on any server version. The
+-- UUID has the milliseconds, then 12 bits for the fraction of a millisecond, then random bits (RFC
 -- 9562, method 3).
 CREATE FUNCTION outbox_uuidv7() RETURNS uuid
 LANGUAGE sql VOLATILE PARALLEL SAFE

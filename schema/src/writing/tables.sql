@@ -1,4 +1,5 @@
--- At the end of an installation, outbox_merge_constraints hands these checks to outbox_check_event.
+-- At the end of an installation, outbox_merge_constraints replaces the CHECK constraints below with one constraint that
+-- calls outbox_check_event, which tests the same rules faster.
 CREATE TABLE outbox (
   id             uuid        NOT NULL,
   aggregate_type text        NOT NULL,
@@ -12,7 +13,7 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- The constraints refuse what the relay could never deliver, because there one bad row would stop all the others.
+  -- The constraints refuse what the relay could never deliver, because in the relay, one bad row would stop all the others.
   -- COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL parses the
   -- conditions again for each INSERT, so long conditions cost more than long values.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
@@ -39,8 +40,9 @@ CREATE TABLE outbox (
 -- Transient rows are inserted with published_at set, so they never touch this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
--- Makes autovacuum run early and at full speed, because a transient table consists of dead rows. The default threshold
--- of 20 % counts from a table that is empty, and the cost delay lets the table grow faster than it is cleaned. The
+-- Makes autovacuum run early and at full speed, because a transient table consists of dead rows. The default threshold, 20
+-- % of the live rows, does not suit a table that has no live rows, and the default cost delay lets the table grow faster
+-- than it is cleaned. The
 -- server setting autovacuum_naptime decides how often the launcher checks at all.
 ALTER TABLE outbox SET (
   autovacuum_vacuum_scale_factor = 0,

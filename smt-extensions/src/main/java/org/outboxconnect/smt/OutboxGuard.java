@@ -32,13 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks each outbox insert for what EventRouter, the converters, the producer or the broker would
- * reject, before any of them sees it. An event that can't be sent fails the task, or goes to a
- * quarantine topic. It goes first in the chain, without a predicate.
+ * Checks each outbox insert for what EventRouter, the converters, the producer or the broker would reject, before any of them sees the insert. An event that can't be sent fails the task, or goes to a
+ * quarantine topic. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
  *
  * <p>A record that is passed on is the same object, and no input is ever changed. Safe for use by
- * many threads once configured. The first event of an aggregate type can wait for Kafka's topic
- * list.
+ * many threads once configured. The first event of an aggregate type can block while the guard waits for Kafka's list of topics, which it needs to detect colliding topic names.
  *
  * @param <R> record type; change events come from source connectors
  */
@@ -238,9 +236,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Whether the record comes from Debezium's {@code PostgresConnector}. Connect's validation does
-   * not show an SMT its connector, so this reads the offset, to which {@code OutboxCdcSource} adds
-   * a key.
+   * Whether the record comes from Debezium's {@code PostgresConnector}. This cannot be checked when the configuration is validated, because Connect does not tell an SMT which connector it belongs to. The method therefore looks at the record's offset, which has the key {@code outbox_source} only if it comes from {@code OutboxCdcSource}.
    */
   private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
@@ -261,8 +257,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   /**
    * Quarantines a message that has an outbox prefix, or fails the task. {@code OutboxMessage}
-   * converts every valid message to a row before this SMT. A valid message that arrives here was
-   * not read by it, which is not the message's fault, so it always fails the task.
+   * converts every valid message to a row before this SMT. If a valid message arrives here, the chain is misconfigured and the message is not at fault. Such a message therefore always fails the task, and is never quarantined.
    */
   private R rejectMessage(R record, LogicalMessage message) {
     if (message.row().isPresent()) {

@@ -80,13 +80,13 @@ final class OutboxGuardConfig extends AbstractConfig {
   }
 
   OutboxGuardConfig(Map<String, ?> settings) {
-    super(CONFIG_DEF, settings, false); // doLog=false: one dump per task is noise
+    super(CONFIG_DEF, settings, false); // doLog=false: do not log all settings for every task
   }
 
   /**
-   * The rules, with an empty topic cache.
+   * Creates the rules that each row is checked against. Each call returns new rules, whose cache of topic names is empty.
    *
-   * @throws ConfigException if no topic can be named after a listed type
+   * @throws ConfigException if a type in {@code aggregate.types} does not give a valid topic name
    */
   RowRules rules() {
     return RuleSettings.of(this, getString(QUARANTINE_CONFIG));

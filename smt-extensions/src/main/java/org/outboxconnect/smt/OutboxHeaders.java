@@ -139,7 +139,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
       return record; // heartbeat, tombstone, delete or another table: not ours to change
     }
     if (counters.probes.drops(row.get())) {
-      return null; // in a chain without the guard
+      return null; // a probe gets here only if the chain has no OutboxGuard to drop it
     }
     PayloadMarker.requireNoted(row.get(), record.headers());
     HeaderSet headers;
@@ -171,7 +171,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      return record; // applied before, and the row no longer has the UUID
+      return record; // this SMT ran before, and replaced the row's UUID with the original ID
     }
     return record.newRecord(
         record.topic(),

@@ -21,8 +21,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change
- * record that an insert of the same event gives. It goes first in the chain. Any other record is
+ * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change record that Debezium would produce for an insert of the same event. It goes first in the chain. Any other record is
  * returned as the same object. That includes a message with an outbox prefix that is not a valid
  * event, which {@code OutboxGuard} handles.
  *

@@ -51,7 +51,7 @@ public final class OutboxRecord<R extends ConnectRecord<R>>
   }
 
   /**
-   * Routes a record that has an envelope to its explicit topic. A record with a malformed envelope
+   * Routes a record that has an envelope to its explicit topic. An {@link Envelope} is a JSON object in the payload column that holds the topic and the record's actual value. A record with a malformed envelope
    * passes unchanged, and the converter rejects it.
    */
   @Override

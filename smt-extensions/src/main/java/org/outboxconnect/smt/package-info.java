@@ -3,7 +3,7 @@
  *
  * <p>Each is one class, named after its effect, with one settings class. It may use Connect's API,
  * but neither Debezium nor Kafka's internals. Its tests cover a tombstone, a null key, a missing
- * field, a heartbeat, another table, a second application and that the input stays unchanged.
+ * field, a heartbeat, another table, and applying it twice to a record. They also check that the input stays unchanged.
  */
 @NullMarked
 package org.outboxconnect.smt;

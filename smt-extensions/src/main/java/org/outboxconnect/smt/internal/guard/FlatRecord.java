@@ -39,7 +39,7 @@ final class FlatRecord {
   private static final Set<String> NOTES =
       Set.of(PayloadFormat.MARKER, CloudEvents.SOURCE, SendTimes.EXPIRY_NOTE);
 
-  // The values that may be left out, by name.
+  // The "pieces", by name: the values that may be left out if the record is too large.
   private final Map<String, String> pieces = new LinkedHashMap<>();
   // The original bytes of each piece whose content is not the UTF-8 of its text.
   private final Map<String, byte[]> originals = new HashMap<>();
@@ -74,7 +74,7 @@ final class FlatRecord {
     originals.put(name, original);
   }
 
-  /** Lets the converter decode the value. A value that does not have this format stays text. */
+  /** Declares the format in which the payload column stores the value, such as Base64 for a binary payload, so that the converter decodes it. A value that does not have this format stays text. */
   void valueHasFormat(PayloadFormat stored) {
     String value = pieces.get(VALUE);
     if (stored != PayloadFormat.JSON && value != null && stored.isStoredAs(value)) {

@@ -18,7 +18,7 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
    * Creates the schemas.
    *
    * @param message schema of a logical message, which has parts in common with a change event
-   * @param topic raw topic of the table
+   * @param topic the topic that Debezium gives the table's changes before they are routed
    */
   static ChangeSchemas of(Schema message, String topic) {
     Schema key = SchemaBuilder.struct().name(topic + ".Key").field("id", UUID).build();

@@ -32,8 +32,7 @@ public final class MessageChanges {
   }
 
   /**
-   * Creates a builder that gets the structs inside a change from this function. The change
-   * validates each struct that is put into it.
+   * Creates a builder that calls the given function to create the nested structs of a change record, which are the row and the source. Connect validates each of these structs when it is put into the change record.
    */
   public MessageChanges(Function<Schema, Struct> structs) {
     this.structs = structs;
@@ -77,7 +76,7 @@ public final class MessageChanges {
             case "table" -> table.table();
             default -> source.get(field);
           };
-      if (value != null) { // each put validates, and builds an error text in advance
+      if (value != null) { // skip nulls: each put is costly, as it validates and builds an error text
         copy.put(field, value);
       }
     }

@@ -12,8 +12,7 @@ import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
  * Carries an event's {@link PayloadFormat} from its row to {@code OutboxConverter}, as a Connect
- * header. Only a task whose connector has that converter adds the header, so an SMT that finds the
- * marker in the row alone knows that the stored text would be published.
+ * header. The row's column {@code headers} has a marker if the payload is binary or a tombstone. A task copies this marker to a header of the record only if its connector uses that converter. If an SMT finds the marker in the row but not in the record, nothing would decode the payload, and its stored text would be published instead of the real value.
  */
 public final class PayloadMarker {
 
@@ -47,7 +46,7 @@ public final class PayloadMarker {
   /**
    * Checks that the converter will decode the row's payload.
    *
-   * @throws DataException under every policy, because the event is valid
+   * @throws DataException if it will not. This happens whatever {@code on.violation} says, because the fault is in the connector's configuration and the event is valid.
    */
   public static void requireNoted(OutboxRow row, Headers headers) {
     PayloadFormat format = HeaderSet.formatOf(row.textIfAny(Column.HEADERS));

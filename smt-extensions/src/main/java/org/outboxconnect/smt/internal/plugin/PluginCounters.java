@@ -17,8 +17,7 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 public final class PluginCounters {
 
   /**
-   * Limits the tag {@code start}. It allows for many failed starts while a setting is being
-   * corrected.
+   * The highest value of the tag {@code start}, which {@link #showIn} adds after failed starts of a task. It is high enough for many failed starts while a setting is being corrected.
    */
   private static final int MOST_STARTS = 1_000;
 

@@ -29,8 +29,7 @@ public record RecordHeaders(Headers headers) implements PriorHeaders {
   }
 
   /**
-   * Returns a copy of the headers with the set added, and without those that it replaces. Only
-   * adding would leave two values when the SMT is applied to a record again.
+   * Returns a copy of the headers with the given set added, and without the headers that the set replaces. If those were kept, a header would have two values when the SMT is applied to a record again.
    */
   public Headers with(HeaderSet set) {
     Headers result = new ConnectHeaders();

@@ -6,8 +6,7 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
- * Stops a plugin whose folder has jars of several releases. It is not part of {@link
- * PluginVersion}, which an older jar in that folder could supply.
+ * Stops a plugin whose folder has jars of several releases. This check is not in {@link PluginVersion}, because that class could be loaded from an older jar in the folder, which lacks the check.
  */
 public final class SingleRelease {
 

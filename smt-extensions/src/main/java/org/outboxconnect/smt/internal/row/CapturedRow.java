@@ -59,9 +59,7 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Reads a value without the column's DEFAULT, which Connect would substitute for an SQL NULL. It
-   * rereads only if the value is that very default object, because Connect can do so only by name,
-   * which costs a map lookup.
+   * Reads a value without the column's DEFAULT, which Connect would substitute for an SQL NULL. Connect can read a value without its default only by the field's name, which costs a map lookup. The method therefore makes the faster read first, and reads by name only if the result is the schema's default object.
    */
   private @Nullable Object value(Field field) {
     Object value = row.get(field);

@@ -23,7 +23,7 @@ final class CapturedTable {
   /**
    * These two columns identify an outbox. A table that lacks one of the others, for example because
    * of the publication's column list, must fail with an error that names it. If it were treated as
-   * an unrelated table, its events would go to the raw topic while the task stays RUNNING.
+   * an unrelated table, its events would go to Debezium's topic for the table, where no consumer expects them, while the task stays RUNNING.
    */
   private static final List<String> SIGNATURE = List.of("aggregate_type", "aggregate_id");
 

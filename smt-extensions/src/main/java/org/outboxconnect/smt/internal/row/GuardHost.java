@@ -4,8 +4,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the task of {@code OutboxCdcSource} does for the guard. Connect gives an SMT no access to
- * the task, but runs it on the task's thread.
+ * The services that the task of {@code OutboxCdcSource} provides to the SMT {@code OutboxGuard}. Connect gives an SMT no access to the task, but runs the SMT on the task's thread, so the task passes this object in a thread-local variable.
  *
  * @param validates whether the task parks invalid events, so that the guard sees none
  * @param keeper stores an event that does not fit its quarantine record, or throws

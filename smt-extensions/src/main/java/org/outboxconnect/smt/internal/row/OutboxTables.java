@@ -39,7 +39,7 @@ public final class OutboxTables {
    * Classifies the record.
    *
    * @throws DataException for a captured change of a table that is not an outbox, with its name.
-   *     Such a record would otherwise go to its raw topic while the task stays RUNNING, or be
+   *     Such a record would otherwise go to Debezium's topic for that table while the task stays RUNNING, or be
    *     dropped silently
    */
   public Captured capturedBy(ConnectRecord<?> record) {
@@ -70,8 +70,7 @@ public final class OutboxTables {
 
   /**
    * Whether the operation adds a row. A snapshot read ({@code r}) counts as an insert: the snapshot
-   * was requested, and EventRouter routes it like an insert. If ignored, it would end up on the raw
-   * topic, where no event consumer sees it. Consumers detect duplicates by their ID.
+   * was requested, and EventRouter routes it like an insert. If ignored, it would end up on Debezium's topic for the table, where no event consumer sees it. Consumers detect duplicates by their ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

@@ -59,7 +59,7 @@ public final class LogicalMessage {
    * @throws DataException see {@link #content()}
    */
   public Optional<MessageRow> row() {
-    Optional<String> text = text(); // first, so that a wrong setting shows with any prefix
+    Optional<String> text = text(); // read first, so a wrong binary.handling.mode always throws
     if (table().isEmpty() || fieldOf(source, "txId") == null) {
       return Optional.empty();
     }
@@ -123,7 +123,7 @@ public final class LogicalMessage {
     }
     Object content = message.get(field);
     if (content instanceof ByteBuffer buffer) {
-      return buffer.duplicate(); // the position of the input stays
+      return buffer.duplicate(); // reading the duplicate does not move the original's position
     }
     return content instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : ByteBuffer.allocate(0);
   }
@@ -134,7 +134,7 @@ public final class LogicalMessage {
     return lsn == null ? null : lsn.toString();
   }
 
-  /** Names the message by prefix (escaped, and cut if long), topic and position, for messages. */
+  /** Names the message by prefix (escaped, and cut if long), topic and position, for logs and errors. */
   @Override
   public String toString() {
     String lsn = logSequenceNumber();

@@ -7,7 +7,7 @@ import org.outboxconnect.records.internal.header.JsonSyntaxException;
 
 /**
  * The columns of one event as {@code outbox_emit} writes them into a message: one JSON object with
- * these six members in this order, nothing between them, and jsonb's own text as the last two.
+ * these six members in this order, and no whitespace between them. The last two members, headers and payload, are in the text format of jsonb.
  * Headers and payload are copied verbatim, never reformatted.
  *
  * <p>Nothing else is accepted as an event: no other order, no whitespace between members, no extra
@@ -88,7 +88,7 @@ public record MessageRow(
     return true;
   }
 
-  /** Names the event by its id; the other columns are content. */
+  /** Names the event by its id. It omits the other columns, because event content must not appear in logs. */
   @Override
   public String toString() {
     return "event [%s]".formatted(id);
