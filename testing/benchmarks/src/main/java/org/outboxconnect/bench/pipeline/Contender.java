@@ -13,7 +13,9 @@ public enum Contender {
   DIRECT_MESSAGE,
   PLAIN_PATH,
   /** Tuned for latency, so its drain is not reported. */
-  LIVE_DEBEZIUM;
+  LIVE_DEBEZIUM,
+  /** Measured only at a steady rate. */
+  ONE_TABLE;
 
   /** The name of one of its figures, for example {@code bare_p50_ms}. */
   String key(String figure) {

@@ -8,12 +8,16 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.bench.bare.BareLoopProcess;
 import org.outboxconnect.bench.relay.BenchStack;
 import org.outboxconnect.bench.relay.ConnectorControl;
 import org.outboxconnect.bench.relay.DrainClock;
+import org.outboxconnect.bench.relay.Latency;
+import org.outboxconnect.bench.relay.OneTableSide;
 import org.outboxconnect.bench.relay.OursSide;
 import org.outboxconnect.bench.relay.RelayControl;
 import org.outboxconnect.bench.relay.RelayRun;
@@ -78,8 +82,31 @@ final class Contenders implements AutoCloseable {
     return drain;
   }
 
-  DatabaseCpu startDatabaseClock(Contender contender) throws IOException {
-    return new DatabaseCpu(stack(contender).postgres().pid());
+  /** Opens a connection to the database of a relay. The caller closes it. */
+  LiveDatabase openDatabase(Contender contender) throws IOException, SQLException {
+    return new LiveDatabase(stack(contender).postgres(), contender.label());
+  }
+
+  /**
+   * Measures latency at a steady rate, and prints the CPU time of each group of threads beside it.
+   * That profile shows why a measurement was slow.
+   */
+  Latency profiledLatency(Contender contender, RunningRelay relay, int events, int perSecond)
+      throws Exception {
+    CpuByGroup threads = new CpuByGroup(stack(contender), relay.pid());
+    LongStream.range(0, events).forEach(threads);
+    Latency latency = relay.latency(events, perSecond);
+    StringBuilder profile = new StringBuilder();
+    threads
+        .microsPerEvent()
+        .forEach((group, micros) -> profile.append(" %s=%d".formatted(group, Math.round(micros))));
+    progress.printf(
+        Locale.ROOT,
+        "%s: p50 %.2f ms; CPU time in us per event:%s%n",
+        contender.label(),
+        latency.percentileMillis(50),
+        profile);
+    return latency;
   }
 
   /** Drains with and without held events, in a run of its own. */
@@ -110,6 +137,7 @@ final class Contenders implements AutoCloseable {
       case EXACTLY_ONCE -> ours(contender, OutboxMode.TRANSIENT, "outbox-cdc-exactly-once.json");
       case WAL_MESSAGE, DIRECT_MESSAGE ->
           ours(contender, OutboxMode.WAL_MESSAGE, "outbox-cdc-wal-message.json");
+      case ONE_TABLE -> new OneTableSide(root);
       case DEBEZIUM, LIVE_DEBEZIUM ->
           new StockSide(
               contender.label(),

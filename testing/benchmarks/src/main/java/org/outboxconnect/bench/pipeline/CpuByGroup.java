@@ -25,8 +25,13 @@ final class CpuByGroup implements LongConsumer {
   static final String WALSENDER = "walsender";
   static final String BROKER = "broker";
 
-  private static final List<String> GROUPS =
-      List.of(WORKER, "coordinator", "task", "producer", "gc", "jit", "other", WALSENDER, BROKER);
+  /** The broker's compiler threads, whose time is also part of the broker's. */
+  private static final String BROKER_JIT = "broker_jit";
+
+  private static final String AUTOVACUUM = "autovacuum";
+
+  private static final List<String> WORKER_GROUPS =
+      List.of("coordinator", "task", "producer", "gc", "jit", "other");
 
   /** By the start of a thread's name, of which Linux keeps 15 characters. */
   private static final Map<String, String> GROUP_BY_PREFIX =
@@ -70,15 +75,19 @@ final class CpuByGroup implements LongConsumer {
   /** Call this as soon as the last event has arrived. */
   Map<String, Double> microsPerEvent() {
     Map<String, Double> micros = new LinkedHashMap<>();
-    GROUPS.forEach(group -> micros.put(group, 0.0));
+    micros.put(WORKER, 0.0);
+    WORKER_GROUPS.forEach(group -> micros.put(group, 0.0));
+    Stream.of(WALSENDER, BROKER, BROKER_JIT, AUTOVACUUM).forEach(group -> micros.put(group, 0.0));
     threads()
         .forEach(
             (thread, usage) -> {
               Usage before = first.get(thread);
               double used = (usage.nanos() - (before == null ? 0 : before.nanos())) / 1e3 / events;
               micros.merge(usage.group(), used, Double::sum);
-              if (!usage.group().equals(WALSENDER) && !usage.group().equals(BROKER)) {
+              if (WORKER_GROUPS.contains(usage.group())) {
                 micros.merge(WORKER, used, Double::sum);
+              } else if (usage.group().equals(BROKER_JIT)) {
+                micros.merge(BROKER, used, Double::sum);
               }
             });
     return micros;
@@ -87,27 +96,34 @@ final class CpuByGroup implements LongConsumer {
   private Map<Path, Usage> threads() {
     Map<Path, Usage> threads = new HashMap<>();
     add(threads, workerPid, CpuByGroup::group);
-    add(threads, stack.broker().pid(), name -> BROKER);
-    ProcessHandle.of(stack.postgres().pid())
-        .orElseThrow()
-        .descendants()
-        .map(ProcessHandle::pid)
-        .filter(pid -> read(Path.of("/proc/" + pid, "cmdline")).contains(WALSENDER))
-        .forEach(pid -> add(threads, pid, name -> WALSENDER));
+    add(threads, stack.broker().pid(), name -> group(name).equals("jit") ? BROKER_JIT : BROKER);
+    for (ProcessHandle process :
+        ProcessHandle.of(stack.postgres().pid()).orElseThrow().descendants().toList()) {
+      String title = read(Path.of("/proc/" + process.pid(), "cmdline"));
+      if (title.contains(WALSENDER)) {
+        add(threads, process.pid(), name -> WALSENDER);
+      } else if (title.contains(AUTOVACUUM)) {
+        // A worker can end at any moment, and its time is then missing.
+        addThread(threads, Path.of("/proc/" + process.pid()), name -> AUTOVACUUM);
+      }
+    }
     return threads;
   }
 
   private static void add(Map<Path, Usage> threads, long pid, UnaryOperator<String> groupOfName) {
     try (Stream<Path> folders = Files.list(Path.of("/proc/" + pid, "task"))) {
-      for (Path thread : folders.toList()) {
-        String nanos = read(thread.resolve("schedstat")).split(" ", 2)[0];
-        if (!nanos.isEmpty()) {
-          String group = groupOfName.apply(read(thread.resolve("comm")));
-          threads.put(thread, new Usage(group, Long.parseLong(nanos)));
-        }
-      }
+      folders.forEach(thread -> addThread(threads, thread, groupOfName));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void addThread(
+      Map<Path, Usage> threads, Path thread, UnaryOperator<String> groupOfName) {
+    String nanos = read(thread.resolve("schedstat")).split(" ", 2)[0];
+    if (!nanos.isEmpty()) {
+      String group = groupOfName.apply(read(thread.resolve("comm")));
+      threads.put(thread, new Usage(group, Long.parseLong(nanos)));
     }
   }
 

@@ -1,119 +1,185 @@
 package org.outboxconnect.bench.pipeline;
 
 import static org.outboxconnect.bench.pipeline.Contender.LIVE_DEBEZIUM;
+import static org.outboxconnect.bench.pipeline.Contender.ONE_TABLE;
 import static org.outboxconnect.bench.pipeline.Contender.OURS;
 
-import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.outboxconnect.bench.pairing.Side;
+import org.outboxconnect.bench.pairing.VoidRunException;
+import org.outboxconnect.bench.relay.Moment;
 import org.outboxconnect.bench.relay.RunningRelay;
 
 /**
- * Our connector and Debezium at a steady rate. They take turns in short slices, because the
- * machine's speed drifts within minutes. The other one is stopped meanwhile, or its walsender would
- * decode the same WAL.
+ * Our two setups and Debezium at a steady rate. They take turns in short slices, because the
+ * machine's speed drifts within minutes. The others are stopped meanwhile, or their walsenders
+ * would decode the same WAL.
  */
 final class LiveSlices {
 
-  static final String P50 = "live_p50_ms";
-  static final String DATABASE_CPU = "database_cpu_us";
+  /** The prefix of the figures of our connector with a safety copy of every event. */
+  static final String COPYING = "copying";
+
+  static final String P50 = "_live_p50_ms";
+  static final String DATABASE_CPU = "_database_cpu_us";
+  static final String WAL = "_wal_bytes";
+
+  static final String IDLE_CPU = "idle_database_cpu_ms";
+  static final String IDLE_WAL = "idle_wal_mb";
+  static final String IDLE_TRANSACTION_IDS = "idle_transaction_ids";
 
   private static final int SLICES = 5;
 
+  /**
+   * Stands for the default of 30 seconds, which a connector that waits for its turn would exceed.
+   */
+  private static final String NOT_YET = "1 hour";
+
   private final Contenders contenders;
   private final int perSecond;
+  private final int seconds;
   private final int eventsPerSlice;
-  private final PrintStream progress;
 
   /** Each side runs for so many seconds in all. */
-  LiveSlices(Contenders contenders, int perSecond, int seconds, PrintStream progress) {
+  LiveSlices(Contenders contenders, int perSecond, int seconds) {
     this.contenders = contenders;
     this.perSecond = perSecond;
+    this.seconds = seconds;
     this.eventsPerSlice = perSecond * seconds / SLICES;
-    this.progress = progress;
   }
 
-  /** Measures one pair. */
-  Map<Side, Map<String, Double>> measure() throws Exception {
-    return withBoth(
-        (ours, rival) -> {
-          for (int slice = 0; slice < SLICES; slice++) {
-            ours.slice();
-            rival.slice();
-          }
-          return Map.of(Side.OURS, ours.values(), Side.STOCK, rival.values());
-        });
-  }
-
-  /** Lets the JVMs compile the code for small requests, which takes thousands of them. */
-  Map<Side, Map<String, Double>> warmUp(int events) throws Exception {
-    return withBoth(
-        (ours, rival) -> {
-          ours.warmUp(events);
-          rival.warmUp(events);
-          return Map.of(Side.OURS, Map.of(), Side.STOCK, Map.of());
-        });
-  }
-
-  private interface Work {
-    Map<Side, Map<String, Double>> with(Turns ours, Turns rival) throws Exception;
-  }
-
-  private Map<Side, Map<String, Double>> withBoth(Work work) throws Exception {
+  /**
+   * Measures one pair.
+   *
+   * @param warmUpEvents how many events each relay gets first, so that cold JVMs compile the code
+   *     for small requests. They compile the code for restarts only during the slices, so the
+   *     caller must discard such a pair.
+   */
+  Map<Side, Map<String, Double>> measure(int warmUpEvents) throws Exception {
     return contenders.measure(
         OURS,
         ours -> {
-          ours.stop();
-          return contenders.measure(
-              LIVE_DEBEZIUM,
-              rival -> {
-                rival.stop();
-                return work.with(new Turns(OURS, ours), new Turns(LIVE_DEBEZIUM, rival));
-              });
+          try (LiveDatabase database = contenders.openDatabase(OURS)) {
+            Map<String, Double> idle = idleCost(database);
+            warmUpAndStop(ours, warmUpEvents);
+            return contenders.measure(
+                ONE_TABLE,
+                oneTable -> {
+                  warmUpAndStop(oneTable, warmUpEvents);
+                  return contenders.measure(
+                      LIVE_DEBEZIUM,
+                      rival -> {
+                        warmUpAndStop(rival, warmUpEvents);
+                        return takeTurns(database, ours, oneTable, rival, idle);
+                      });
+                });
+          }
         });
   }
 
-  /** The slices of one relay, which is stopped between them. */
+  private void warmUpAndStop(RunningRelay relay, int events) throws Exception {
+    if (events > 0) {
+      relay.warmUp(events, perSecond);
+    }
+    relay.stop();
+  }
+
+  /** Measures what our connector costs while nothing is written, per second or hour. */
+  private Map<String, Double> idleCost(LiveDatabase database) throws Exception {
+    Moment.await(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds) / 4); // past its start
+    LiveDatabase.Clock clock = database.startClock();
+    Moment.await(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
+    LiveDatabase.Cost cost = clock.stop();
+    double perHour = 3600.0 / seconds;
+    return Map.of(
+        IDLE_CPU, cost.cpuMicros() / 1e3 / seconds,
+        IDLE_WAL, cost.walBytes() * perHour / 1e6,
+        IDLE_TRANSACTION_IDS, cost.transactionIds() * perHour);
+  }
+
+  private Map<Side, Map<String, Double>> takeTurns(
+      LiveDatabase database,
+      RunningRelay ours,
+      RunningRelay oneTable,
+      RunningRelay rival,
+      Map<String, Double> idle)
+      throws Exception {
+    Turns plain = new Turns(OURS, ours, database);
+    Turns copying = new Turns(OURS, ours, database);
+    Turns ofOneTable = new Turns(ONE_TABLE, oneTable, database);
+    Turns ofRival = new Turns(LIVE_DEBEZIUM, rival, database);
+    for (int slice = 0; slice < SLICES; slice++) {
+      database.setCopyAfter(NOT_YET);
+      resume(ours);
+      for (boolean storesCopies : List.of(slice % 2 == 1, slice % 2 == 0)) {
+        database.setCopyAfter(storesCopies ? "0s" : NOT_YET);
+        ours.warmUp(perSecond / 10, perSecond); // the write functions are new
+        (storesCopies ? copying : plain).slice(storesCopies);
+      }
+      ours.stop();
+      for (Turns other : List.of(ofOneTable, ofRival)) {
+        resume(other.relay);
+        other.slice(false);
+        other.relay.stop();
+      }
+    }
+    Map<String, Double> values = new LinkedHashMap<>(idle);
+    values.putAll(plain.values(OURS.label()));
+    values.putAll(copying.values(COPYING));
+    values.putAll(ofOneTable.values(ONE_TABLE.label()));
+    return Map.of(Side.OURS, values, Side.STOCK, ofRival.values(LIVE_DEBEZIUM.label()));
+  }
+
+  private void resume(RunningRelay relay) throws Exception {
+    relay.resume();
+    relay.warmUp(perSecond, perSecond);
+  }
+
+  /** The slices of one relay in one configuration. */
   private final class Turns {
 
     private final Contender contender;
     private final RunningRelay relay;
+    private final LiveDatabase database;
     private final List<Double> medians = new ArrayList<>();
+    private final List<Double> walBytes = new ArrayList<>();
     private double cpuMicros;
 
-    Turns(Contender contender, RunningRelay relay) {
+    Turns(Contender contender, RunningRelay relay, LiveDatabase database) {
       this.contender = contender;
       this.relay = relay;
+      this.database = database;
     }
 
-    void warmUp(int events) throws Exception {
-      relay.resume();
-      relay.warmUp(events, perSecond);
-      relay.stop();
+    /** Measures one slice. If it stores copies, its cost includes their deletion. */
+    void slice(boolean storesCopies) throws Exception {
+      LiveDatabase.Clock clock = database.startClock();
+      medians.add(
+          contenders
+              .profiledLatency(contender, relay, eventsPerSlice, perSecond)
+              .percentileMillis(50));
+      if (!storesCopies && database.hasCopies()) {
+        throw new VoidRunException("expected no safety copies, found some");
+      }
+      database.awaitNoCopies();
+      LiveDatabase.Cost cost = clock.stop();
+      cpuMicros += cost.cpuMicros();
+      walBytes.add((double) cost.walBytes() / eventsPerSlice);
     }
 
-    void slice() throws Exception {
-      relay.resume();
-      relay.warmUp(perSecond, perSecond);
-      DatabaseCpu cpu = contenders.startDatabaseClock(contender);
-      medians.add(relay.latency(eventsPerSlice, perSecond).percentileMillis(50));
-      cpuMicros += cpu.micros();
-      relay.stop();
-    }
-
-    Map<String, Double> values() {
-      progress.printf(
-          "%s: p50 of each slice in ms: %s%n",
-          contender.label(),
-          medians.stream().map(millis -> String.format(Locale.ROOT, "%.2f", millis)).toList());
+    Map<String, Double> values(String prefix) {
       return Map.of(
-          contender.key(P50),
-          medians.stream().sorted().toList().get(SLICES / 2),
-          contender.key(DATABASE_CPU),
-          cpuMicros / (SLICES * eventsPerSlice));
+          prefix + P50, median(medians),
+          prefix + DATABASE_CPU, cpuMicros / (SLICES * eventsPerSlice),
+          prefix + WAL, median(walBytes));
+    }
+
+    private static double median(List<Double> values) {
+      return values.stream().sorted().toList().get(values.size() / 2);
     }
   }
 }

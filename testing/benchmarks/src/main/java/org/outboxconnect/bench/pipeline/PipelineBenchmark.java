@@ -28,8 +28,8 @@ public final class PipelineBenchmark implements Benchmark {
   /** The JVMs compile the code for small requests only after thousands of them. */
   private static final int WARM_UP_SECONDS = 30;
 
-  /** No other relay warms up the servers. A run is void after a minute. */
-  private static final int LIVE_WARM_UP_SECONDS = 55;
+  /** Each live relay runs this long before the discarded first pair. */
+  private static final int LIVE_WARM_UP_SECONDS = 20;
 
   /** Writing one event per transaction is slow, so that backlog is this many times smaller. */
   private static final int SINGLE_EVENT_DIVISOR = 5;
@@ -80,7 +80,7 @@ public final class PipelineBenchmark implements Benchmark {
     this.seconds = quick ? 3 : SECONDS;
     this.closeDrains = quick ? 1 : 3;
     this.backlog = backlog;
-    this.live = new LiveSlices(contenders, busyPerSecond, seconds, progress);
+    this.live = new LiveSlices(contenders, busyPerSecond, seconds);
   }
 
   @Override
@@ -114,7 +114,7 @@ public final class PipelineBenchmark implements Benchmark {
   private Map<String, Double> live(Side side, int round) throws Exception {
     if (!pendingLive.containsKey(side)) {
       int cold = Math.min(backlog, LIVE_WARM_UP_SECONDS * busyPerSecond);
-      pendingLive.putAll(round == 0 ? live.warmUp(cold) : live.measure());
+      pendingLive.putAll(live.measure(round == 0 ? cold : 0));
     }
     return Objects.requireNonNull(pendingLive.remove(side));
   }
@@ -186,7 +186,8 @@ public final class PipelineBenchmark implements Benchmark {
     if (round == 0) {
       return;
     }
-    Latency busy = relay.latency(seconds * busyPerSecond, busyPerSecond);
+    Latency busy =
+        contenders.profiledLatency(contender, relay, seconds * busyPerSecond, busyPerSecond);
     values.put(contender.key(PipelineLines.P50), busy.percentileMillis(50));
     values.put(contender.key(PipelineLines.P99), busy.percentileMillis(99));
   }

@@ -6,6 +6,7 @@ import static org.outboxconnect.bench.pipeline.Contender.DIRECT;
 import static org.outboxconnect.bench.pipeline.Contender.DIRECT_MESSAGE;
 import static org.outboxconnect.bench.pipeline.Contender.EXACTLY_ONCE;
 import static org.outboxconnect.bench.pipeline.Contender.LIVE_DEBEZIUM;
+import static org.outboxconnect.bench.pipeline.Contender.ONE_TABLE;
 import static org.outboxconnect.bench.pipeline.Contender.OURS;
 import static org.outboxconnect.bench.pipeline.Contender.PLAIN_PATH;
 import static org.outboxconnect.bench.pipeline.Contender.WAL_MESSAGE;
@@ -47,7 +48,8 @@ final class PipelineLines {
 
   static List<Line> all() {
     List<Line> lines = new ArrayList<>(comparisons());
-    for (Contender contender : EnumSet.complementOf(EnumSet.of(LIVE_DEBEZIUM, PLAIN_PATH))) {
+    for (Contender contender :
+        EnumSet.complementOf(EnumSet.of(LIVE_DEBEZIUM, PLAIN_PATH, ONE_TABLE))) {
       lines.add(drain(contender));
       lines.add(cpu(contender, CpuByGroup.WORKER));
     }
@@ -67,17 +69,51 @@ final class PipelineLines {
 
   /** What {@code --live} reports. */
   static List<Line> live() {
-    Figure cpu = figure(OURS, LiveSlices.DATABASE_CPU, "us_per_event");
-    Figure rivalCpu = figure(LIVE_DEBEZIUM, LiveSlices.DATABASE_CPU, "us_per_event");
-    Figure p50 = figure(OURS, LiveSlices.P50, "ms");
-    Figure rivalP50 = figure(LIVE_DEBEZIUM, LiveSlices.P50, "ms");
-    return List.of(
-        Ratio.of("live_database_cpu_vs_debezium", cpu, rivalCpu, Better.LOWER).withBar(2.3),
-        Ratio.of("live_p50_vs_debezium", p50, rivalP50, Better.LOWER).withBar(1.5),
-        cpu,
-        rivalCpu,
-        p50,
-        rivalP50);
+    String ours = OURS.label();
+    String oneTable = ONE_TABLE.label();
+    String copying = LiveSlices.COPYING;
+    List<Line> lines =
+        new ArrayList<>(
+            List.of(
+                liveRatio("live_database_cpu", ours, LiveSlices.DATABASE_CPU).withBar(2.3),
+                liveRatio("live_copying_database_cpu", copying, LiveSlices.DATABASE_CPU)
+                    .withBar(2.7),
+                liveRatio("live_one_table_database_cpu", oneTable, LiveSlices.DATABASE_CPU)
+                    .withBar(1.3),
+                liveRatio("live_wal", ours, LiveSlices.WAL),
+                liveRatio("live_copying_wal", copying, LiveSlices.WAL),
+                liveRatio("live_one_table_wal", oneTable, LiveSlices.WAL),
+                liveRatio("live_p50", ours, LiveSlices.P50).withBar(1.5),
+                liveRatio("live_copying_p50", copying, LiveSlices.P50).withBar(1.5),
+                liveRatio("live_one_table_p50", oneTable, LiveSlices.P50)));
+    for (String value : List.of(LiveSlices.DATABASE_CPU, LiveSlices.WAL, LiveSlices.P50)) {
+      for (String prefix : List.of(ours, copying, oneTable)) {
+        lines.add(liveFigure(Side.OURS, prefix, value));
+      }
+      lines.add(liveFigure(Side.STOCK, LIVE_DEBEZIUM.label(), value));
+    }
+    lines.add(Figure.of(Side.OURS, LiveSlices.IDLE_CPU, "ms_per_s"));
+    lines.add(Figure.of(Side.OURS, LiveSlices.IDLE_WAL, "mb_per_hour"));
+    lines.add(Figure.of(Side.OURS, LiveSlices.IDLE_TRANSACTION_IDS, "per_hour"));
+    return lines;
+  }
+
+  private static Ratio liveRatio(String name, String prefix, String value) {
+    return Ratio.of(
+        name + "_vs_debezium",
+        liveFigure(Side.OURS, prefix, value),
+        liveFigure(Side.STOCK, LIVE_DEBEZIUM.label(), value),
+        Better.LOWER);
+  }
+
+  private static Figure liveFigure(Side side, String prefix, String value) {
+    String unit =
+        switch (value) {
+          case LiveSlices.DATABASE_CPU -> "us_per_event";
+          case LiveSlices.WAL -> "bytes_per_event";
+          default -> "ms";
+        };
+    return Figure.of(side, prefix + value, unit);
   }
 
   /** What {@code --held} reports. */

@@ -17,8 +17,12 @@ abstract class PackagedSide implements RelaySide {
   private final OutboxWriter writer;
 
   PackagedSide(String database, OutboxMode mode) {
+    this(database, OutboxWriter.builder().mode(mode).build());
+  }
+
+  PackagedSide(String database, OutboxWriter writer) {
     this.database = database;
-    this.writer = OutboxWriter.builder().mode(mode).build();
+    this.writer = writer;
   }
 
   @Override

@@ -8,33 +8,47 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.outboxconnect.bench.event.BenchEvent;
 import org.outboxconnect.client.OutboxEvent;
 
 /**
- * Transactions of one call each, on a connection of its own: BEGIN travels with the call, COMMIT is
- * the second round trip. The events are made before the clock starts. The connection ends with its
- * server.
+ * Transactions of one call each, on connections of its own that take turns. BEGIN travels with the
+ * call, and COMMIT is the second round trip. The events are made before the clock starts. The
+ * connections end with their server.
  */
 final class Series {
+
+  /** The series of one phase are measured together, in alternating slices. */
+  enum Phase {
+    /** One connection writes without a pause, so its cached check of the slot is valid. */
+    BUSY,
+    /** As {@link #BUSY}, with a tenth as many transactions, because each takes long. */
+    LONG,
+    /** Each connection of a pool writes once in a second, so its cached check has expired. */
+    QUIET,
+    /** As {@link #BUSY}, on a server whose idle timeout for slots forbids caching. */
+    UNCACHED
+  }
 
   private final String name;
   private final int batch;
   private final Call call;
   private final WriterDatabase database;
-  private final Connection connection;
+  private final Phase phase;
+  private final List<Connection> connections;
   private final boolean durable;
   private long[] nanos = {};
   private int measured;
   private long walBytes;
   private long sequence;
-  private final Path serverTimes;
+  private final List<Path> serverTimes = new ArrayList<>();
   private long serverNanos;
 
   /**
-   * Takes over the connection.
+   * Takes over the connections.
    *
    * @param name name of the figure
    * @param batch events in a call
@@ -42,10 +56,11 @@ final class Series {
    */
   Series(
       String name,
+      Phase phase,
       int batch,
       boolean durable,
       Call call,
-      Connection connection,
+      List<Connection> connections,
       WriterDatabase database)
       throws SQLException {
     this.name = name;
@@ -53,15 +68,18 @@ final class Series {
     this.call = call;
     this.durable = durable;
     this.database = database;
-    this.connection = connection;
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("SET synchronous_commit = " + (durable ? "on" : "off"));
-      try (ResultSet pid = statement.executeQuery("SELECT pg_backend_pid()")) {
-        pid.next();
-        serverTimes = Path.of("/proc", pid.getString(1), "schedstat");
+    this.phase = phase;
+    this.connections = connections;
+    for (Connection connection : connections) {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("SET synchronous_commit = " + (durable ? "on" : "off"));
+        try (ResultSet pid = statement.executeQuery("SELECT pg_backend_pid()")) {
+          pid.next();
+          serverTimes.add(Path.of("/proc", pid.getString(1), "schedstat"));
+        }
       }
+      connection.setAutoCommit(false);
     }
-    connection.setAutoCommit(false);
   }
 
   String name() {
@@ -72,8 +90,8 @@ final class Series {
     return durable;
   }
 
-  boolean isLong() {
-    return durable || batch > 10;
+  Phase phase() {
+    return phase;
   }
 
   /** Forgets what was measured and makes room for so many transactions. */
@@ -90,6 +108,7 @@ final class Series {
     long serverBefore = serverClock();
     for (int i = 0; i < transactions; i++) {
       List<OutboxEvent> events = nextEvents();
+      Connection connection = connections.get(i % connections.size());
       long start = System.nanoTime();
       call.write(connection, events);
       connection.commit();
@@ -101,13 +120,17 @@ final class Series {
 
   private long serverClock() {
     try {
-      return Long.parseLong(Files.readString(serverTimes).split(" ", 2)[0]);
+      long sum = 0;
+      for (Path times : serverTimes) {
+        sum += Long.parseLong(Files.readString(times).split(" ", 2)[0]);
+      }
+      return sum;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** The CPU time of the connection's server process for each transaction. */
+  /** The CPU time of the connections' server processes for each transaction. */
   double serverMicros() {
     return serverNanos / 1e3 / measured;
   }

@@ -4,19 +4,24 @@ import static org.outboxconnect.bench.pairing.Ratio.Better.LOWER;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.outboxconnect.bench.pairing.Benchmark;
 import org.outboxconnect.bench.pairing.Figure;
 import org.outboxconnect.bench.pairing.Line;
 import org.outboxconnect.bench.pairing.Ratio;
 import org.outboxconnect.bench.pairing.Side;
+import org.outboxconnect.bench.relay.Moment;
+import org.outboxconnect.bench.writer.Series.Phase;
 import org.outboxconnect.client.OutboxMode;
 import org.outboxconnect.client.OutboxWriter;
 
@@ -31,6 +36,15 @@ public final class WriterBenchmark implements Benchmark {
 
   /** Long transactions give their median with a tenth as many. */
   private static final int LONG_SHARE = 10;
+
+  /** The connections of a quiet series. */
+  private static final int POOL = 20;
+
+  /** A quiet series takes a second for each slice, so it has one for so many other transactions. */
+  private static final int QUIET_SHARE = 125;
+
+  /** The driver and the server keep their plans after five executions. */
+  private static final int WARM_UP_WRITES = 10;
 
   private final int transactions;
   private final WriterDatabase database;
@@ -72,7 +86,10 @@ public final class WriterBenchmark implements Benchmark {
             series("retained_1", 1, retained),
             series("adopted_1", 1, new PlainInsert(WriterDatabase.ADOPTED)),
             order("order", transientRows),
-            order("copying_order", copying));
+            order("copying_order", copying),
+            pooled("quiet_1", Phase.QUIET, transientRows, database::connect),
+            pooled("quiet_copying_1", Phase.QUIET, copying, database::connect),
+            pooled("uncached_copying_1", Phase.UNCACHED, copying, database::connect));
     stock =
         List.of(
             series("handwritten_1", 1, handwritten),
@@ -84,7 +101,13 @@ public final class WriterBenchmark implements Benchmark {
             series("spring_insert_1", 1, new SpringInsert(database)),
             series("insert_10", 10, insert),
             series("insert_100", 100, insert),
-            order("handwritten_order", handwritten));
+            order("handwritten_order", handwritten),
+            pooled("released_1", Phase.BUSY, transientRows, database::connectToReleased),
+            pooled("quiet_handwritten_1", Phase.QUIET, handwritten, database::connect),
+            pooled("quiet_released_1", Phase.QUIET, transientRows, database::connectToReleased),
+            pooled("uncached_handwritten_1", Phase.UNCACHED, handwritten, database::connect),
+            pooled(
+                "uncached_released_1", Phase.UNCACHED, transientRows, database::connectToReleased));
   }
 
   private static Call writer(OutboxMode mode, String table) {
@@ -94,18 +117,34 @@ public final class WriterBenchmark implements Benchmark {
 
   /** The flush of a durable commit would hide most of the difference. */
   private Series series(String name, int batch, Call call) throws SQLException {
-    return new Series(name, batch, false, call, database.connect(), database);
+    Phase phase = batch > 10 ? Phase.LONG : Phase.BUSY;
+    return new Series(name, phase, batch, false, call, List.of(database.connect()), database);
+  }
+
+  private interface Connections {
+    Connection open() throws SQLException;
+  }
+
+  /** One event in a call, on as many connections as the phase needs. */
+  private Series pooled(String name, Phase phase, Call call, Connections source)
+      throws SQLException {
+    List<Connection> pool = new ArrayList<>();
+    while (pool.size() < (phase == Phase.QUIET ? POOL : 1)) {
+      pool.add(source.open());
+    }
+    return new Series(name, phase, 1, false, call, pool, database);
   }
 
   /** One event in a call, with the writer's option and the table of the one-table setup. */
   private Series oneTable(String name) throws SQLException {
     OutboxWriter writer = OutboxWriter.builder().oneTable().build();
-    return new Series(name, 1, false, writer::appendAll, database.connectToOneTable(), database);
+    return pooled(name, Phase.BUSY, writer::appendAll, database::connectToOneTable);
   }
 
   /** What a service sees: the event among other statements, over a network, with a flush. */
   private Series order(String name, Call event) throws SQLException {
-    return new Series(name, 1, true, new Order(event), database.connectFromAfar(), database);
+    return new Series(
+        name, Phase.LONG, 1, true, new Order(event), List.of(database.connectFromAfar()), database);
   }
 
   @Override
@@ -125,6 +164,15 @@ public final class WriterBenchmark implements Benchmark {
                     .withBar(1.2),
                 cost("transient", "handwritten", "_1").withBar(1.8),
                 cost("transient", "handwritten", "_1_cpu").withBar(2.0),
+                cost("copying", "handwritten", "_1_cpu").withBar(2.6),
+                cpu("quiet_vs_handwritten", "quiet", "quiet_handwritten").withBar(3.5),
+                cpu("quiet_copying_vs_handwritten", "quiet_copying", "quiet_handwritten")
+                    .withBar(3.9),
+                cpu("uncached_copying_vs_handwritten", "uncached_copying", "uncached_handwritten")
+                    .withBar(3.9),
+                cost("copying", "released", "_1_cpu").withBar(1.05),
+                cpu("quiet_copying_vs_released", "quiet_copying", "quiet_released"),
+                cpu("uncached_copying_vs_released", "uncached_copying", "uncached_released"),
                 cost("wal_message", "handwritten", "_1_cpu").withBar(1.35),
                 cost("one_table", "handwritten", "_1"),
                 cost("one_table", "handwritten", "_1_cpu").withBar(1.1),
@@ -145,6 +193,18 @@ public final class WriterBenchmark implements Benchmark {
     lines.add(micros(Side.OURS, "one_table_1_cpu"));
     lines.add(micros(Side.STOCK, "handwritten_1_cpu"));
     lines.add(micros(Side.STOCK, "plain_insert_1_cpu"));
+    for (String name : List.of("copying", "quiet", "quiet_copying", "uncached_copying")) {
+      lines.add(micros(Side.OURS, name + "_1_cpu"));
+    }
+    for (String name :
+        List.of(
+            "released",
+            "quiet_handwritten",
+            "quiet_released",
+            "uncached_handwritten",
+            "uncached_released")) {
+      lines.add(micros(Side.STOCK, name + "_1_cpu"));
+    }
     return lines;
   }
 
@@ -172,6 +232,11 @@ public final class WriterBenchmark implements Benchmark {
         a + "_vs_" + b + batch, micros(Side.OURS, a + batch), micros(Side.STOCK, b + batch), LOWER);
   }
 
+  private static Ratio cpu(String name, String a, String b) {
+    return Ratio.of(
+        name + "_1_cpu", micros(Side.OURS, a + "_1_cpu"), micros(Side.STOCK, b + "_1_cpu"), LOWER);
+  }
+
   private static Ratio amongOurs(String name, String a, String b) {
     return Ratio.of(name, micros(Side.OURS, a), micros(Side.OURS, b), LOWER);
   }
@@ -195,12 +260,18 @@ public final class WriterBenchmark implements Benchmark {
   private void measureRound() throws SQLException {
     database.reset();
     // Between the long series, a short one would find its cached check of the slot expired.
-    for (boolean isLong : List.of(false, true)) {
-      measure(
-          Stream.concat(ours.stream(), stock.stream())
-              .filter(one -> one.isLong() == isLong)
-              .toList());
+    measure(Phase.BUSY, SLICES, transactions / SLICES);
+    measure(Phase.LONG, SLICES, Math.max(1, transactions / LONG_SHARE / SLICES));
+    for (Series one : seriesIn(Phase.QUIET)) {
+      one.start(POOL * WARM_UP_WRITES);
+      one.run(POOL * WARM_UP_WRITES);
     }
+    measure(Phase.QUIET, Math.max(2, transactions / QUIET_SHARE), POOL);
+    database.setIdleTimeout(true);
+    letCachedChecksExpire();
+    measure(Phase.UNCACHED, SLICES, transactions / SLICES);
+    database.setIdleTimeout(false);
+    database.requireIntendedPaths();
     pending.put(Side.STOCK, values(stock));
     pending.put(Side.OURS, values(ours));
   }
@@ -217,17 +288,29 @@ public final class WriterBenchmark implements Benchmark {
     return values;
   }
 
-  private void measure(List<Series> all) throws SQLException {
-    all.forEach(one -> one.start(transactionsOf(one)));
-    for (int slice = 0; slice < SLICES; slice++) {
+  private List<Series> seriesIn(Phase phase) {
+    return Stream.concat(ours.stream(), stock.stream())
+        .filter(one -> one.phase() == phase)
+        .toList();
+  }
+
+  private void measure(Phase phase, int slices, int transactionsPerSlice) throws SQLException {
+    List<Series> all = new ArrayList<>(seriesIn(phase));
+    all.forEach(one -> one.start(slices * transactionsPerSlice));
+    for (int slice = 0; slice < slices; slice++) {
+      if (phase == Phase.QUIET) {
+        letCachedChecksExpire();
+        Collections.rotate(all, 1); // the first series after a pause finds the processor cold
+      }
+      database.advanceSlots();
       for (Series one : all) {
-        one.run(transactionsOf(one) / SLICES);
+        one.run(transactionsPerSlice);
       }
     }
   }
 
-  private int transactionsOf(Series one) {
-    return Math.max(SLICES, one.isLong() ? transactions / LONG_SHARE : transactions);
+  private static void letCachedChecksExpire() {
+    Moment.await(System.nanoTime() + TimeUnit.SECONDS.toNanos(1));
   }
 
   @Override

@@ -38,9 +38,32 @@ final class WriterDatabase implements AutoCloseable {
    */
   private static final String ONE_TABLE_DATABASE = "one_table";
 
+  /** The database with the schema of 0.7.0, and the name of its slot and publication. */
+  private static final String RELEASED = "released";
+
+  private static final int RELEASED_MIGRATIONS = 28;
+
+  /**
+   * Does what a connector does to the rows that a writer's check reads. It writes a heartbeat that
+   * keeps the default outbox from copying, and confirms the WAL so far.
+   */
+  private static final String FOLLOW =
+      """
+      INSERT INTO outbox_slots (slot_name, relay_lsn) VALUES ('%1$s', pg_current_wal_insert_lsn())
+      ON CONFLICT (slot_name) DO UPDATE SET relay_lsn = excluded.relay_lsn;
+      INSERT INTO outbox_reads (slot_name, outbox_table, relay_lsn, read_lsn)
+      SELECT slot_name, outbox_table, relay_lsn, relay_lsn FROM outbox_slots JOIN outbox_shards USING (slot_name) WHERE slot_name = '%1$s'
+      ON CONFLICT (slot_name, outbox_table) DO UPDATE SET relay_lsn = excluded.relay_lsn, read_lsn = excluded.read_lsn;
+      SELECT outbox_beat('%1$s', clock_timestamp()) FROM set_config('outbox.healthy_age', '1 day', true);
+      SELECT pg_log_standby_snapshot()""";
+
+  private static final String ADVANCE =
+      "SELECT pg_replication_slot_advance(slot_name, least(relay_lsn, pg_current_wal_flush_lsn())) FROM outbox_slots WHERE slot_name = '%s'";
+
   private final WorkFolder folder = WorkFolder.create();
   private final PostgresServer postgres;
   private final Connection admin;
+  private final Connection releasedAdmin;
 
   WriterDatabase(Path root) throws IOException, SQLException {
     String oneTableSql = Files.readString(root.resolve("schema/one-table/outbox.sql"));
@@ -50,6 +73,7 @@ final class WriterDatabase implements AutoCloseable {
             // A checkpoint in the middle of a run would make one series pay for full pages.
             .setting("checkpoint_timeout", "1h")
             .setting("max_wal_size", "16GB")
+            .setting("max_connections", "150") // for the pools of the quiet series
             .start(folder);
     admin = postgres.connect();
     execute(Order.TABLES);
@@ -86,6 +110,28 @@ final class WriterDatabase implements AutoCloseable {
     execute("SELECT outbox_beat() FROM set_config('outbox.healthy_age', '1 day', true)");
     postgres.createDatabase(ONE_TABLE_DATABASE);
     executeInOneTableDatabase(oneTableSql.replace("my_service", SERVICE));
+    postgres.createDatabase(RELEASED);
+    releasedAdmin = postgres.dataSource(RELEASED).getConnection();
+    installReleased();
+  }
+
+  /** Installs the schema of 0.7.0 with a copy of every event, and a slot of its own. */
+  private void installReleased() throws SQLException {
+    for (SchemaScripts.Script migration :
+        SchemaScripts.OUTBOX.scripts().subList(0, RELEASED_MIGRATIONS)) {
+      execute(releasedAdmin, migration.text());
+    }
+    for (String sql :
+        List.of(
+            "SELECT outbox_create('public', 'outbox', '%1$s', '%1$s')".formatted(RELEASED),
+            SchemaScripts.ADMIN.scripts().get(0).text(),
+            "CREATE PUBLICATION %s FOR TABLE outbox, outbox_heartbeat WITH (publish = 'insert')"
+                .formatted(RELEASED),
+            "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(RELEASED),
+            "SELECT outbox_set_relay('cdc'), outbox_set_copy_after('0s')",
+            "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO " + SERVICE)) {
+      execute(releasedAdmin, sql);
+    }
   }
 
   /**
@@ -101,6 +147,11 @@ final class WriterDatabase implements AutoCloseable {
     return DriverManager.getConnection(postgres.jdbcUrl(ONE_TABLE_DATABASE), SERVICE, SERVICE);
   }
 
+  /** The same, to the database with the schema of 0.7.0. */
+  Connection connectToReleased() throws SQLException {
+    return DriverManager.getConnection(postgres.jdbcUrl(RELEASED), SERVICE, SERVICE);
+  }
+
   /** Connects as {@link #connect} does, over a network. */
   Connection connectFromAfar() throws SQLException {
     Properties login = new Properties();
@@ -112,23 +163,59 @@ final class WriterDatabase implements AutoCloseable {
 
   /** Makes the state of a start: tables empty, no WAL held back, a slot that has been read. */
   void reset() throws SQLException {
-    makeSlot();
+    makeSlot(admin, "outbox");
+    makeSlot(releasedAdmin, RELEASED);
     execute(
         "TRUNCATE outbox, outbox_copies, %s, %s"
             .formatted(ADOPTED, String.join(", ", OTHER_OUTBOXES)));
     execute("TRUNCATE %s, %s".formatted(HANDWRITTEN, INSERT_ONLY));
+    execute(releasedAdmin, "TRUNCATE outbox, outbox_copies");
     executeInOneTableDatabase("TRUNCATE outbox");
     execute("CHECKPOINT");
-    // As a connector does all the time. The writer remembers its look at a slot only if it is read.
-    execute("SELECT outbox_write('Order', '1', 'OrderPlaced', '{}')");
-    execute(
-        "SELECT count(*) FROM pg_logical_slot_get_binary_changes('outbox', NULL, NULL,"
-            + " 'proto_version', '1', 'publication_names', 'outbox')");
+    readSlot(admin, "outbox");
+    readSlot(releasedAdmin, RELEASED);
+    advanceSlots();
   }
 
-  private void makeSlot() throws SQLException {
-    execute("SELECT pg_drop_replication_slot('outbox')");
-    execute("SELECT pg_create_logical_replication_slot('outbox', 'pgoutput')");
+  private static void makeSlot(Connection superuser, String name) throws SQLException {
+    execute(superuser, "SELECT pg_drop_replication_slot('%s')".formatted(name));
+    execute(
+        superuser, "SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
+  }
+
+  /** Decodes an event, because a writer caches its check only for a slot that has been read. */
+  private static void readSlot(Connection superuser, String name) throws SQLException {
+    execute(superuser, "SELECT outbox_write('Order', '1', 'OrderPlaced', '{}')");
+    execute(
+        superuser,
+        "SELECT count(*) FROM pg_logical_slot_get_binary_changes('%1$s', NULL, NULL, 'proto_version', '1', 'publication_names', '%1$s')"
+            .formatted(name));
+  }
+
+  /** Advances both slots, as their connectors would. */
+  void advanceSlots() throws SQLException {
+    execute(admin, FOLLOW.formatted("outbox"));
+    execute(admin, ADVANCE.formatted("outbox"));
+    execute(releasedAdmin, FOLLOW.formatted(RELEASED));
+    execute(releasedAdmin, ADVANCE.formatted(RELEASED));
+  }
+
+  /** Sets or removes the idle timeout for slots, under which writers cache nothing. */
+  void setIdleTimeout(boolean isSet) throws SQLException {
+    execute("ALTER SYSTEM SET idle_replication_slot_timeout = '%s'".formatted(isSet ? "1d" : "0"));
+    execute("SELECT pg_reload_conf()");
+  }
+
+  /** Fails unless the writers have taken the paths that their series are named after. */
+  void requireIntendedPaths() throws SQLException {
+    String check =
+        """
+        DO $$ BEGIN
+          ASSERT NOT EXISTS (TABLE outbox_fallback), 'A writer has written fallback rows';
+          ASSERT ARRAY(SELECT DISTINCT outbox_table::text FROM outbox_copies) = '{%s}', 'Other outboxes than expected have safety copies';
+        END $$""";
+    execute(admin, check.formatted(COPYING));
+    execute(releasedAdmin, check.formatted("outbox"));
   }
 
   /** Bytes of WAL that have been written so far. */
