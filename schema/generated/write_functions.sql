@@ -78,18 +78,33 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), EXISTS (
+          SELECT FROM public.outbox_copying AS copying WHERE copying.slot_name = ANY ('{outbox}'::text[]) AND public.outbox_is_copying_due(copying.*, make_interval(secs => NULL)))
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES ('outbox'::text, 'outbox'::text, NULL::text)) AS shard (slot, publication, filter),
+          public.outbox_slot_state('public.outbox'::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text);
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
-      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      ignored := set_config('outbox.copies_8b00dd53a2a5cb85', CASE WHEN copying_is_due THEN public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text ELSE 'false' END, false);
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+        ignored := set_config('outbox.relay_aa7678d08a5edba0', moment, false);
       END IF;
+    END;
     END IF;
   END;
 
@@ -146,7 +161,7 @@ BEGIN
                  unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
         ) AS given) AS event;
 
-      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
       DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
     END IF;
 
@@ -198,18 +213,33 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), EXISTS (
+          SELECT FROM public.outbox_copying AS copying WHERE copying.slot_name = ANY ('{outbox}'::text[]) AND public.outbox_is_copying_due(copying.*, make_interval(secs => NULL)))
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES ('outbox'::text, 'outbox'::text, NULL::text)) AS shard (slot, publication, filter),
+          public.outbox_slot_state('public.outbox'::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text);
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
         RETURN id;
       END IF;
-      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      ignored := set_config('outbox.copies_8b00dd53a2a5cb85', CASE WHEN copying_is_due THEN public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text ELSE 'false' END, false);
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+        ignored := set_config('outbox.relay_aa7678d08a5edba0', moment, false);
       END IF;
+    END;
     END IF;
   END;
 
@@ -218,21 +248,32 @@ BEGIN
     inserted_rows tid[];
     deleted bigint;
   BEGIN
-    IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN
-      -- A safety copy keeps the event in case the slot is lost.
-      WITH inserted AS (
-        INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at)
-        SELECT event.*, now()
-        FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event
-        RETURNING outbox.ctid AS row, outbox.id, outbox.aggregate_id, to_json(outbox.*) AS event),
-      stored AS (
-        INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
-        SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), pg_current_wal_insert_lsn(),
-               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
-        FROM inserted AS copied)
-      SELECT array_agg(inserted.row) INTO inserted_rows FROM inserted;
+    IF current_setting('outbox.copies_8b00dd53a2a5cb85', true) = 'true' THEN <<inserted>> DECLARE
+      place tid;
+      id uuid;
+      aggregate_id text;
+      event json;
+      lsn pg_lsn;
+    BEGIN
+      -- The copy's LSN is read before an AFTER trigger can write a later event, because recovery orders by it.
+      INSERT INTO public.outbox AS outbox (id, aggregate_type, aggregate_id, event_type, payload, headers, published_at) VALUES ($6, $1, $2, $3, $4, $5, now())
+      RETURNING outbox.ctid, outbox.id, outbox.aggregate_id, to_json(outbox.*), pg_current_wal_insert_lsn()
+      INTO inserted.place, inserted.id, inserted.aggregate_id, inserted.event, inserted.lsn;
 
-      DELETE FROM public.outbox AS outbox WHERE outbox.ctid = inserted_rows[1];
+      -- A safety copy keeps the event in case the slot is lost.
+      IF FOUND THEN
+        INSERT INTO public.outbox_copies (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
+        SELECT 'public.outbox'::regclass, 1, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, 1), inserted.lsn,
+               pg_backend_pid(), clock_timestamp(), copied.id, copied.event
+        FROM (SELECT inserted.id, inserted.aggregate_id, inserted.event) AS copied;
+      END IF;
+
+      IF current_setting('transaction_isolation') = 'serializable' THEN
+        DELETE FROM public.outbox AS outbox WHERE outbox.ctid = inserted.place;
+      ELSE
+        DELETE FROM public.outbox AS outbox WHERE outbox.id = inserted.id;
+      END IF;
+    END;
     ELSIF current_setting('transaction_isolation') = 'serializable' THEN
       -- Deleting by ID would lock an index page, which makes concurrent writers fail.
       WITH inserted AS (
@@ -248,7 +289,7 @@ BEGIN
         SELECT event.*, now()
         FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event;
 
-      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
       DELETE FROM public.outbox AS outbox WHERE outbox.id = $6;
     END IF;
 
@@ -671,18 +712,33 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), EXISTS (
+          SELECT FROM public.outbox_copying AS copying WHERE copying.slot_name = ANY ('{outbox}'::text[]) AND public.outbox_is_copying_due(copying.*, make_interval(secs => NULL)))
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES ('outbox'::text, 'outbox'::text, NULL::text)) AS shard (slot, publication, filter),
+          public.outbox_slot_state('public.outbox'::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text);
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
-      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      ignored := set_config('outbox.copies_8b00dd53a2a5cb85', CASE WHEN copying_is_due THEN public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text ELSE 'false' END, false);
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+        ignored := set_config('outbox.relay_aa7678d08a5edba0', moment, false);
       END IF;
+    END;
     END IF;
   END;
 
@@ -781,18 +837,33 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_aa7678d08a5edba0', true) = moment) IS NOT TRUE THEN
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text) IS NOT NULL THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), EXISTS (
+          SELECT FROM public.outbox_copying AS copying WHERE copying.slot_name = ANY ('{outbox}'::text[]) AND public.outbox_is_copying_due(copying.*, make_interval(secs => NULL)))
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES ('outbox'::text, 'outbox'::text, NULL::text)) AS shard (slot, publication, filter),
+          public.outbox_slot_state('public.outbox'::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM public.outbox_slot_check('public.outbox'::regclass, 'outbox'::text, 'outbox'::text, NULL::text);
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
         RETURN id;
       END IF;
-      PERFORM set_config('outbox.copies_8b00dd53a2a5cb85', public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text, false);
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox')).total_txns > 0
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_aa7678d08a5edba0', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      ignored := set_config('outbox.copies_8b00dd53a2a5cb85', CASE WHEN copying_is_due THEN public.outbox_needs_copies('{outbox}'::text[], make_interval(secs => NULL))::text ELSE 'false' END, false);
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND (pg_stat_get_replication_slot('outbox')).total_txns > 0 THEN
+        ignored := set_config('outbox.relay_aa7678d08a5edba0', moment, false);
       END IF;
+    END;
     END IF;
   END;
 
@@ -920,18 +991,31 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = moment) IS NOT TRUE THEN
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), false
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES ('outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text), ('outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text)) AS shard (slot, publication, filter),
+          public.outbox_slot_state('public.outbox'::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text), public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text);
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, public.outbox_append(ids, aggregate_types, aggregate_ids, event_types, payloads, headers), ids, aggregate_ids, false);
         RETURN ids;
       END IF;
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN
+        ignored := set_config('outbox.relay_ddc0ac477186a09b', moment, false);
       END IF;
+    END;
     END IF;
   END;
 
@@ -967,7 +1051,7 @@ BEGIN
                  unnest(event_types) AS event_type, unnest(payloads) AS payload, unnest(headers) AS headers
         ) AS given) AS event;
 
-      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
       DELETE FROM public.outbox AS outbox WHERE outbox.id = ANY (ids);
     END IF;
 
@@ -1019,18 +1103,31 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, 5)) END;
   BEGIN
     IF (current_setting('outbox.relay_ddc0ac477186a09b', true) = moment) IS NOT TRUE THEN
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text) IS NOT NULL
-         OR public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text) IS NOT NULL THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), false
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES ('outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text), ('outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text)) AS shard (slot, publication, filter),
+          public.outbox_slot_state('public.outbox'::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_0'::text, 'outbox_2_0'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 0)'::text), public.outbox_slot_check('public.outbox'::regclass, 'outbox_2_1'::text, 'outbox_2_1'::text, '(mod((hashtextextended(aggregate_id, (0)::bigint) & ''9223372036854775807''::bigint), (2)::bigint) = 1)'::text);
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         PERFORM public.outbox_flag_fallback('public.outbox'::regclass, ARRAY[public.outbox_append(aggregate_type, aggregate_id, event_type, payload, headers, id)], ARRAY[id], ARRAY[aggregate_id], false);
         RETURN id;
       END IF;
-      IF moment IS NOT NULL AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config('outbox.relay_ddc0ac477186a09b', moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ('{outbox_2_0,outbox_2_1}') HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND (pg_stat_get_replication_slot('outbox_2_0')).total_txns > 0 AND (pg_stat_get_replication_slot('outbox_2_1')).total_txns > 0 THEN
+        ignored := set_config('outbox.relay_ddc0ac477186a09b', moment, false);
       END IF;
+    END;
     END IF;
   END;
 
@@ -1054,7 +1151,7 @@ BEGIN
         SELECT event.*, now()
         FROM (SELECT id, aggregate_type, aggregate_id, event_type, payload, headers) AS event;
 
-      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
       DELETE FROM public.outbox AS outbox WHERE outbox.id = $6;
     END IF;
 

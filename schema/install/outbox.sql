@@ -1352,9 +1352,11 @@ COMMENT ON FUNCTION outbox_regenerate(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the check constraints of an outbox. PostgreSQL prints a date, time or interval in a constraint according to the
+-- session's settings. This function fixes those, so that sessions in different regions generate the same write functions.
 CREATE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
 LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
+SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres'
 AS $function$
   SELECT conname, CASE WHEN conkey IS NULL THEN coalesce(standard.condition, own) ELSE own END,
          standard.condition IS NOT NULL AND regexp_replace(own, '[[:space:]]+', ' ', 'g') IN (standard.condition, 'true')
@@ -1609,6 +1611,7 @@ DECLARE
   refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
   refuse_row CONSTANT text := format('PERFORM %s(%L::text, 1::bigint, ', refuse_trigger, outbox);
   shared CONSTANT jsonb := jsonb_build_object(
+    'is_row_form', is_row_form,
     'table', outbox::text,
     'table_literal', quote_literal(outbox::text),
     'columns', 'id, aggregate_type, aggregate_id, event_type, payload, headers',
@@ -1638,7 +1641,7 @@ BEGIN
 
   arguments := '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)';
   RETURN shared || jsonb_build_object(
-    -- In array order. Several unnest in one list run in step, and are cheaper than the same in FROM.
+    -- Yields the events in array order. Several unnest calls in one SELECT list advance together, and cost less than in FROM.
     'events', $sql$
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
                given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers
@@ -1759,11 +1762,11 @@ COMMENT ON FUNCTION outbox_template_row_form(outbox_registry, jsonb, text) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements that write fallback rows unless every slot works. A session caches a successful check: see
--- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
--- statistics from a file, so functions generated there cache nothing.
+-- Returns the statements that write fallback rows unless every slot works, and that decide whether to store safety copies.
+-- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
+-- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
 --
--- After the registry was truncated, outboxctl finds the names of slots and publications in the calls of outbox_slot_check.
+-- A pooled connection finds its cache expired at nearly every write, so one query evaluates all conditions.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1774,35 +1777,43 @@ DECLARE
 BEGIN
   SELECT parts || jsonb_build_object(
     'slots', quote_literal(array_agg(slot_name ORDER BY shard)),
+    'shards', string_agg(format('(%L::text, %L::text, %L::text)', slot_name, publication_name, row_filter), ', ' ORDER BY shard),
+    'slot_state', $name$outbox_home.outbox_slot_state$name$,
     'cache', quote_literal('outbox.relay_' || to_hex(hashtextextended(concat_ws(
       ' ', outbox, array_to_string(array_agg(slot_name ORDER BY shard) || array_agg(publication_name ORDER BY shard), ' '), copy_setting), 0))),
     'slots_are_read', string_agg(format('(pg_stat_get_replication_slot(%L)).total_txns > 0', slot_name), ' AND ' ORDER BY shard),
-    'a_slot_fails', string_agg(
-      format('%s(%L::regclass, %L::text, %L::text, %L::text) IS NOT NULL',
-             $name$outbox_home.outbox_slot_check$name$, outbox, slot_name, publication_name, row_filter),
-      E'\n         OR ' ORDER BY shard),
+    'named_checks', string_agg(
+      format('%s(%L::regclass, %L::text, %L::text, %L::text)', $name$outbox_home.outbox_slot_check$name$, outbox, slot_name, publication_name, row_filter),
+      ', ' ORDER BY shard),
     -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
     'lsn_bytes', CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END)
   INTO STRICT parts
   FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
+  parts := parts || outbox_home.outbox_template_copy_decision(outbox, parts);
 
   check_slots := outbox_home.outbox_fill($template$
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR {{a_slot_fails}} THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), {{copying_is_due}}
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES {{shards}}) AS shard (slot, publication, filter),
+          {{slot_state}}({{table_literal}}::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM {{named_checks}};
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         {{write_fallback}}
         RETURN {{id_result}};
-      END IF;$template$::text, parts);
-  IF copy_setting IS NOT NULL THEN
-    check_slots := check_slots || outbox_home.outbox_fill($template$
-      PERFORM set_config({{copy_setting}}, {{needs_copies}}({{slots}}::text[], make_interval(secs => {{seconds}}))::text, false);$template$::text,
-      parts || jsonb_build_object(
-        'copy_setting', quote_literal(copy_setting),
-        'needs_copies', $name$outbox_home.outbox_needs_copies$name$,
-        'seconds', quote_nullable((SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox))));
-  END IF;
+      END IF;{{decide_copying}}$template$::text, parts);
   IF current_setting('server_version_num')::integer < 150000 THEN
-    RETURN check_slots || E'\n';
+    RETURN check_slots || E'\n    END;\n';
   END IF;
 
   -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
@@ -1813,11 +1824,11 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, {{lsn_bytes}})) END;
   BEGIN
     IF (current_setting({{cache}}, true) = moment) IS NOT TRUE THEN{{check_slots}}
-      IF moment IS NOT NULL AND {{slots_are_read}}
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config({{cache}}, moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ({{slots}}) HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND {{slots_are_read}} THEN
+        ignored := set_config({{cache}}, moment, false);
       END IF;
+    END;
     END IF;
   END;
 $template$::text, parts || jsonb_build_object('check_slots', check_slots));
@@ -1825,6 +1836,47 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
+
+-- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
+-- of the query that checks the slots, and decide_copying has the statements that follow a successful check. The answer
+-- "copy" always comes from outbox_needs_copies, which is expensive, so the fragments avoid calling it where they can.
+CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  seconds CONSTANT float8 := (SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox);
+BEGIN
+  IF copy_setting IS NULL THEN
+    RETURN jsonb_build_object('copying_is_due', 'false', 'decide_copying', '');
+  END IF;
+  parts := parts || jsonb_build_object(
+    'copy_setting', quote_literal(copy_setting),
+    'decided_at', quote_literal(copy_setting || '_at'),
+    'copying', $name$outbox_home.outbox_copying$name$,
+    'is_due', $name$outbox_home.outbox_is_copying_due$name$,
+    'needs_copies', $name$outbox_home.outbox_needs_copies$name$,
+    'copy_after', format('make_interval(secs => %L)', seconds));
+
+  RETURN jsonb_build_object(
+    'copying_is_due', outbox_home.outbox_fill($template$EXISTS (
+          SELECT FROM {{copying}} AS copying WHERE copying.slot_name = ANY ({{slots}}::text[]) AND {{is_due}}(copying.*, {{copy_after}}))$template$::text, parts),
+    'decide_copying', outbox_home.outbox_fill(CASE WHEN seconds = 0 THEN $template$
+      -- Every event is to be copied, so the answer "copy" is kept for a minute, as long as copying is due.
+      IF NOT copying_is_due THEN
+        ignored := set_config({{copy_setting}}, 'false', false);
+      ELSIF (current_setting({{copy_setting}}, true) = 'true'
+             AND date_part('epoch', clock_timestamp()) - nullif(current_setting({{decided_at}}, true), '')::bigint BETWEEN 0 AND 60) IS NOT TRUE THEN
+        ignored := set_config({{decided_at}}, floor(date_part('epoch', clock_timestamp()))::bigint::text, false);
+        ignored := set_config({{copy_setting}}, {{needs_copies}}({{slots}}::text[], {{copy_after}})::text, false);
+      END IF;$template$ ELSE $template$
+      ignored := set_config({{copy_setting}}, CASE WHEN copying_is_due THEN {{needs_copies}}({{slots}}::text[], {{copy_after}})::text ELSE 'false' END, false);$template$
+      END, parts));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy_decision(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -1847,7 +1899,38 @@ BEGIN
         FROM ({{events}}) AS event$template$::text, parts),
     'delete_inserted', outbox_home.outbox_fill('DELETE FROM {{table}} AS outbox WHERE outbox.ctid = {{inserted_rows}}'::text, parts));
 
-  IF copy_setting IS NOT NULL THEN
+  IF copy_setting IS NOT NULL AND (parts -> 'is_row_form')::boolean THEN
+    -- For one row, three plain statements cost less than a WITH query. The block's label keeps the variables apart from
+    -- columns that a user has added.
+    with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN <<inserted>> DECLARE
+      place tid;
+      id uuid;
+      aggregate_id text;
+      event json;
+      lsn pg_lsn;
+    BEGIN
+      -- The copy's LSN is read before an AFTER trigger can write a later event, because recovery orders by it.
+      INSERT INTO {{table}} AS outbox ({{columns}}, published_at) VALUES ($6, $1, $2, $3, $4, $5, now())
+      RETURNING outbox.ctid, outbox.id, outbox.aggregate_id, to_json(outbox.*), pg_current_wal_insert_lsn()
+      INTO inserted.place, inserted.id, inserted.aggregate_id, inserted.event, inserted.lsn;
+
+      -- A safety copy keeps the event in case the slot is lost.
+      IF FOUND THEN
+        {{copy}};
+      END IF;
+
+      IF current_setting('transaction_isolation') = 'serializable' THEN
+        DELETE FROM {{table}} AS outbox WHERE outbox.ctid = inserted.place;
+      ELSE
+        DELETE FROM {{table}} AS outbox WHERE outbox.id = inserted.id;
+      END IF;
+    END;
+    ELS$template$::text,
+      parts || jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting),
+        'copy', outbox_home.outbox_template_copy(
+          outbox, '(SELECT inserted.id, inserted.aggregate_id, inserted.event)'::text, 'inserted.lsn'::text)));
+  ELSIF copy_setting IS NOT NULL THEN
     with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
       -- A safety copy keeps the event in case the slot is lost.
       WITH inserted AS (
@@ -1880,7 +1963,7 @@ BEGIN
     ELSE
       {{insert}};
 
-      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
       DELETE FROM {{table}} AS outbox WHERE outbox.id = {{given_ids}};
     END IF;
 
@@ -5511,52 +5594,66 @@ COMMENT ON FUNCTION outbox_shard_obstacle(regclass, text, text, text) IS 'Part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writers call this when their cached result has expired, so it runs a single query. It gives the same answer on
--- every server version, which keeps generated functions safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted now. It gives the same answer on every server version, which
+-- keeps generated functions safe after pg_upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
-  RETURN (
-    SELECT CASE
-      WHEN s.slot_name IS NULL THEN 'slot_missing'
-      WHEN s.temporary THEN 'slot_temporary'
-      WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
-      WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
-      WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
-      WHEN p.oid IS NULL THEN 'publication_missing'
-      WHEN known.in_repair THEN 'slot_in_repair'
-      WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
-      WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
-      WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
-        THEN 'publication_filter'
-      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
-        SELECT FROM pg_publication_rel
-        WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
-          AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
-            SELECT attnum FROM pg_attribute
-            WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
-        THEN 'publication_incomplete'
-      WHEN known.relay_publication <> publication THEN 'publication_unread'
-      -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
-      WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
-           AND age(p.xmin) <= age(s.catalog_xmin)
-        THEN 'slot_unproven'
-      WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
-    END
-    -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
-    FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
-    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
-    LEFT JOIN pg_publication AS p ON p.pubname = publication::name
-    LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
-    LEFT JOIN outbox_home.outbox_reads AS reads
-      ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn);
+  RETURN (SELECT fault FROM outbox_home.outbox_slot_state(outbox, slot, publication, filter));
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
+
+-- Has the conditions of outbox_slot_check, which the write functions also evaluate whenever their cached result has expired.
+--
+-- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
+-- Every caller fixes its search_path, and only the owner may call it.
+CREATE FUNCTION outbox_slot_state(outbox regclass, slot text, publication text, filter text)
+RETURNS TABLE (fault text, keeps_wal boolean)
+LANGUAGE sql STABLE
+AS $function$
+  SELECT CASE
+    WHEN s.slot_name IS NULL THEN 'slot_missing'
+    WHEN s.temporary THEN 'slot_temporary'
+    WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
+    WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
+    WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
+    WHEN p.oid IS NULL THEN 'publication_missing'
+    WHEN known.in_repair THEN 'slot_in_repair'
+    WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
+    WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
+    WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
+      THEN 'publication_filter'
+    WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+      SELECT FROM pg_publication_rel
+      WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
+        AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
+          SELECT attnum FROM pg_attribute
+          WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
+      THEN 'publication_incomplete'
+    WHEN known.relay_publication <> publication THEN 'publication_unread'
+    -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
+    WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
+         AND age(p.xmin) <= age(s.catalog_xmin)
+      THEN 'slot_unproven'
+    WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
+  END,
+  s.wal_status IN ('reserved', 'extended')
+  -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
+  FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
+  LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
+  LEFT JOIN pg_publication AS p ON p.pubname = publication::name
+  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+  LEFT JOIN outbox_home.outbox_reads AS reads
+    ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
+  'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
 
 -- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. A publication
 -- that also has the whole schema does not filter, and neither does one that shows partitions under their own names. The
@@ -5748,15 +5845,12 @@ COMMENT ON FUNCTION outbox_copies_since(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
 CREATE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
 LANGUAGE sql STABLE
-SET search_path = pg_catalog, pg_temp
-AS $function$
-  SELECT least(
-    coalesce(state.acknowledged_at, state.enabled_at) + coalesce(copy_after, greatest(interval '30 seconds', state.healthy_age)),
-    CASE WHEN (state.acknowledged_at > state.forced_at) IS NOT TRUE THEN state.forced_at END)
-  WHERE state.healthy_age IS NOT NULL
-$function$;
+RETURN CASE WHEN state.healthy_age IS NOT NULL THEN least(
+  coalesce(state.acknowledged_at, state.enabled_at) + coalesce(copy_after, greatest(interval '30 seconds', state.healthy_age)),
+  CASE WHEN (state.acknowledged_at > state.forced_at) IS NOT TRUE THEN state.forced_at END) END;
 
 COMMENT ON FUNCTION outbox_copying_starts(outbox_copying, interval) IS
   'Private: the time from which writers store safety copies, unless Kafka acknowledges more. NULL if they store none.';
@@ -5810,16 +5904,11 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Compares a slot's stored times with the clock. It allows forced_at one more second, because outboxctl spill sets it
--- that far ahead.
+-- that far ahead. Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
 CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
-LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-AS $function$
-BEGIN
-  RETURN coalesce(
-    greatest(state.enabled_at, state.acknowledged_at, state.spilled_at, state.forced_at - interval '1 second') > clock_timestamp(), false);
-END
-$function$;
+LANGUAGE sql VOLATILE
+RETURN coalesce(
+  greatest(state.enabled_at, state.acknowledged_at, state.spilled_at, state.forced_at - interval '1 second') > pg_catalog.clock_timestamp(), false);
 
 COMMENT ON FUNCTION outbox_has_future_times(outbox_copying) IS
   'Private: whether the server''s clock has been set back since these times were stored. They then prove nothing.';
@@ -5852,10 +5941,7 @@ DECLARE
   state outbox_home.outbox_copying;
 BEGIN
   FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
-    CONTINUE WHEN state.healthy_age IS NULL;
-    -- A writer keeps the answer for a second.
-    CONTINUE WHEN NOT outbox_home.outbox_has_future_times(state)
-      AND (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN NOT outbox_home.outbox_is_copying_due(state, copy_after);
     BEGIN
       CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
       -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
@@ -5874,6 +5960,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
+
+-- Has the first condition of outbox_needs_copies, which the write functions evaluate in their check of the slot. It looks a
+-- second ahead, because a writer keeps the answer for that long. Like outbox_slot_state, it is written to be inlined.
+CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
+LANGUAGE sql VOLATILE
+AS $function$
+  SELECT state.healthy_age IS NOT NULL AND (outbox_home.outbox_has_future_times(state)
+    OR (pg_catalog.clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS TRUE)
+$function$;
+
+COMMENT ON FUNCTION outbox_is_copying_due(outbox_copying, interval) IS
+  'Private: whether the stored times of a slot call for safety copies.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -6081,21 +6179,21 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
--- aggregate_id and event.
-CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
+-- aggregate_id and event. "lsn" is the expression that orders the copies. Its default rises from row to row, because
+-- storing each copy writes WAL.
+CREATE FUNCTION outbox_template_copy(outbox regclass, events text, lsn text DEFAULT 'pg_current_wal_insert_lsn()') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  -- Each copy writes WAL, so the LSNs of one call rise.
   SELECT outbox_home.outbox_fill($template$INSERT INTO {{copies}} (outbox_table, shards, shard, lsn, tiebreaker, written_at, event_id, event)
-        SELECT {{table_literal}}::regclass, {{shards}}, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, {{shards}}), pg_current_wal_insert_lsn(),
+        SELECT {{table_literal}}::regclass, {{shards}}, mod(hashtextextended(copied.aggregate_id, 0) & 9223372036854775807, {{shards}}), {{lsn}},
                pg_backend_pid(), clock_timestamp(), copied.id, copied.event
         FROM {{events}} AS copied$template$::text,
-    jsonb_build_object('copies', $name$outbox_home.outbox_copies$name$, 'table_literal', quote_literal(outbox::text), 'shards', shards, 'events', events))
+    jsonb_build_object('copies', $name$outbox_home.outbox_copies$name$, 'table_literal', quote_literal(outbox::text), 'shards', shards, 'events', events, 'lsn', lsn))
   FROM outbox_home.outbox_registry WHERE outbox_table = outbox
 $function$;
 
-COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_copy(regclass, text, text) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -7427,6 +7525,7 @@ AS $function$
     ('function', 'outbox_highest_position', 'regclass'),
     ('function', 'outbox_installed_objects', ''),
     ('function', 'outbox_installed_version', ''),
+    ('function', 'outbox_is_copying_due', 'outbox_copying, interval'),
     ('function', 'outbox_is_forwarded', 'regclass'),
     ('function', 'outbox_is_outbox', 'regclass'),
     ('function', 'outbox_is_owned', 'regclass'),
@@ -7556,6 +7655,7 @@ AS $function$
     ('function', 'outbox_slot_gone', 'name, integer'),
     ('function', 'outbox_slot_made', 'name, name, boolean, integer'),
     ('function', 'outbox_slot_skip', 'text'),
+    ('function', 'outbox_slot_state', 'regclass, text, text, text'),
     ('table', 'outbox_slots', 'slot_name, decodable_with, undecodable_at, in_repair, relay_publication, relay_cluster, relay_lsn'),
     ('function', 'outbox_spill_obstacle', 'text'),
     ('table', 'outbox_spills', 'slot_name, relay_session, is_served, obstacle, checked_at, last_place, last_lsn, last_transaction, last_micros, offset_micros, system_identifier, inherited_place'),
@@ -7566,7 +7666,8 @@ AS $function$
     ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
     ('function', 'outbox_template_backlog', 'outbox_adoptions'),
     ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
-    ('function', 'outbox_template_copy', 'regclass, text'),
+    ('function', 'outbox_template_copy', 'regclass, text, text'),
+    ('function', 'outbox_template_copy_decision', 'regclass, jsonb'),
     ('function', 'outbox_template_copy_setting', 'regclass'),
     ('function', 'outbox_template_emit_refusal', 'regclass'),
     ('function', 'outbox_template_fingerprint', 'outbox_adoptions'),
@@ -7617,7 +7718,7 @@ CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
-  SELECT 31 -- of Outbox Connect
+  SELECT 32 -- of Outbox Connect
 $function$;
 
 COMMENT ON FUNCTION outbox_installed_version() IS 'Returns the number of the last outbox migration that this schema has.';

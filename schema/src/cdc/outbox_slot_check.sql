@@ -1,49 +1,63 @@
--- Writers call this when their cached result has expired, so it runs a single query. It gives the same answer on
--- every server version, which keeps generated functions safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted now. It gives the same answer on every server version, which
+-- keeps generated functions safe after pg_upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 AS $function$
 BEGIN
-  RETURN (
-    SELECT CASE
-      WHEN s.slot_name IS NULL THEN 'slot_missing'
-      WHEN s.temporary THEN 'slot_temporary'
-      WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
-      WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
-      WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
-      WHEN p.oid IS NULL THEN 'publication_missing'
-      WHEN known.in_repair THEN 'slot_in_repair'
-      WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
-      WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
-      WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
-        THEN 'publication_filter'
-      WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
-        SELECT FROM pg_publication_rel
-        WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
-          AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
-            SELECT attnum FROM pg_attribute
-            WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
-        THEN 'publication_incomplete'
-      WHEN known.relay_publication <> publication THEN 'publication_unread'
-      -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
-      WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
-           AND age(p.xmin) <= age(s.catalog_xmin)
-        THEN 'slot_unproven'
-      WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
-    END
-    -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
-    FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
-    LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
-    LEFT JOIN pg_publication AS p ON p.pubname = publication::name
-    LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
-    LEFT JOIN outbox_home.outbox_reads AS reads
-      ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn);
+  RETURN (SELECT fault FROM outbox_home.outbox_slot_state(outbox, slot, publication, filter));
 END
 $function$;
 
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
+
+-- Has the conditions of outbox_slot_check, which the write functions also evaluate whenever their cached result has expired.
+--
+-- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
+-- Every caller fixes its search_path, and only the owner may call it.
+CREATE FUNCTION outbox_slot_state(outbox regclass, slot text, publication text, filter text)
+RETURNS TABLE (fault text, keeps_wal boolean)
+LANGUAGE sql STABLE
+AS $function$
+  SELECT CASE
+    WHEN s.slot_name IS NULL THEN 'slot_missing'
+    WHEN s.temporary THEN 'slot_temporary'
+    WHEN s.plugin <> 'pgoutput' THEN 'slot_plugin'
+    WHEN s.wal_status = 'lost' THEN 'slot_invalidated'
+    WHEN s.confirmed_flush_lsn IS NULL THEN 'slot_incomplete'
+    WHEN p.oid IS NULL THEN 'publication_missing'
+    WHEN known.in_repair THEN 'slot_in_repair'
+    WHEN known.undecodable_at = s.confirmed_flush_lsn THEN 'slot_undecodable'
+    WHEN NOT outbox_home.outbox_is_plain_name(publication) THEN 'publication_name'
+    WHEN filter IS NOT NULL AND outbox_home.outbox_filter_obstacle(outbox, publication, filter) IS NOT NULL
+      THEN 'publication_filter'
+    WHEN NOT p.pubinsert OR NOT p.puballtables AND NOT EXISTS (
+      SELECT FROM pg_publication_rel
+      WHERE prpubid = p.oid AND prrelid = outbox AND (filter IS NOT NULL OR prqual IS NULL)
+        AND (prattrs IS NULL OR prattrs::smallint[] @> ARRAY(
+          SELECT attnum FROM pg_attribute
+          WHERE attrelid = outbox AND attname IN ('id', 'aggregate_type', 'aggregate_id', 'event_type', 'payload', 'headers'))))
+      THEN 'publication_incomplete'
+    WHEN known.relay_publication <> publication THEN 'publication_unread'
+    -- Up to PostgreSQL 17, decoding fails at any change that was written while the publication did not exist.
+    WHEN known.decodable_with IS DISTINCT FROM p.oid AND current_setting('server_version_num')::integer < 180000
+         AND age(p.xmin) <= age(s.catalog_xmin)
+      THEN 'slot_unproven'
+    WHEN reads.lost_lsn IS NOT NULL AND s.confirmed_flush_lsn <= reads.relay_lsn THEN 'probe_lost'
+  END,
+  s.wal_status IN ('reserved', 'extended')
+  -- PostgreSQL 14 lacks these two columns of pg_publication_rel, so there the names resolve to this row.
+  FROM (SELECT NULL::pg_node_tree AS prqual, NULL::int2vector AS prattrs) AS postgres_14
+  LEFT JOIN pg_replication_slots AS s ON s.slot_name = slot::name AND s.database = current_database()
+  LEFT JOIN pg_publication AS p ON p.pubname = publication::name
+  LEFT JOIN outbox_home.outbox_slots AS known ON known.slot_name = slot
+  LEFT JOIN outbox_home.outbox_reads AS reads
+    ON reads.slot_name = slot AND reads.outbox_table = outbox AND reads.relay_lsn = known.relay_lsn
+$function$;
+
+COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
+  'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
 
 -- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. A publication
 -- that also has the whole schema does not filter, and neither does one that shows partitions under their own names. The

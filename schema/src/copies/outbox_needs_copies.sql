@@ -6,10 +6,7 @@ DECLARE
   state outbox_home.outbox_copying;
 BEGIN
   FOR state IN SELECT * FROM outbox_home.outbox_copying WHERE slot_name = ANY (slots) LOOP
-    CONTINUE WHEN state.healthy_age IS NULL;
-    -- A writer keeps the answer for a second.
-    CONTINUE WHEN NOT outbox_home.outbox_has_future_times(state)
-      AND (clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS NOT TRUE;
+    CONTINUE WHEN NOT outbox_home.outbox_is_copying_due(state, copy_after);
     BEGIN
       CONTINUE WHEN state.system_identifier <> (pg_control_system()).system_identifier;
       -- Debezium's own class has taken the slot. Without a heartbeat query, it would never end the copying.
@@ -28,3 +25,15 @@ $function$;
 
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
+
+-- Has the first condition of outbox_needs_copies, which the write functions evaluate in their check of the slot. It looks a
+-- second ahead, because a writer keeps the answer for that long. Like outbox_slot_state, it is written to be inlined.
+CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
+LANGUAGE sql VOLATILE
+AS $function$
+  SELECT state.healthy_age IS NOT NULL AND (outbox_home.outbox_has_future_times(state)
+    OR (pg_catalog.clock_timestamp() + interval '1 second' >= outbox_home.outbox_copying_starts(state, copy_after)) IS TRUE)
+$function$;
+
+COMMENT ON FUNCTION outbox_is_copying_due(outbox_copying, interval) IS
+  'Private: whether the stored times of a slot call for safety copies.';

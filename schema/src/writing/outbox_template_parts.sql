@@ -11,6 +11,7 @@ DECLARE
   refuse_trigger CONSTANT regproc := $name$outbox_home.outbox_refuse_trigger(text, bigint, bigint)$name$::regprocedure;
   refuse_row CONSTANT text := format('PERFORM %s(%L::text, 1::bigint, ', refuse_trigger, outbox);
   shared CONSTANT jsonb := jsonb_build_object(
+    'is_row_form', is_row_form,
     'table', outbox::text,
     'table_literal', quote_literal(outbox::text),
     'columns', 'id, aggregate_type, aggregate_id, event_type, payload, headers',
@@ -40,7 +41,7 @@ BEGIN
 
   arguments := '(ids, aggregate_types, aggregate_ids, event_types, payloads, headers)';
   RETURN shared || jsonb_build_object(
-    -- In array order. Several unnest in one list run in step, and are cheaper than the same in FROM.
+    -- Yields the events in array order. Several unnest calls in one SELECT list advance together, and cost less than in FROM.
     'events', $sql$
         SELECT given.id, given.aggregate_type, given.aggregate_id, given.event_type,
                given.payload::jsonb AS payload, coalesce(given.headers, '{}')::jsonb AS headers

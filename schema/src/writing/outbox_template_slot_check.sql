@@ -1,8 +1,8 @@
--- Returns the statements that write fallback rows unless every slot works. A session caches a successful check: see
--- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second. PostgreSQL 14 reads the slot's
--- statistics from a file, so functions generated there cache nothing.
+-- Returns the statements that write fallback rows unless every slot works, and that decide whether to store safety copies.
+-- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
+-- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
 --
--- After the registry was truncated, outboxctl finds the names of slots and publications in the calls of outbox_slot_check.
+-- A pooled connection finds its cache expired at nearly every write, so one query evaluates all conditions.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -13,35 +13,43 @@ DECLARE
 BEGIN
   SELECT parts || jsonb_build_object(
     'slots', quote_literal(array_agg(slot_name ORDER BY shard)),
+    'shards', string_agg(format('(%L::text, %L::text, %L::text)', slot_name, publication_name, row_filter), ', ' ORDER BY shard),
+    'slot_state', $name$outbox_home.outbox_slot_state$name$,
     'cache', quote_literal('outbox.relay_' || to_hex(hashtextextended(concat_ws(
       ' ', outbox, array_to_string(array_agg(slot_name ORDER BY shard) || array_agg(publication_name ORDER BY shard), ' '), copy_setting), 0))),
     'slots_are_read', string_agg(format('(pg_stat_get_replication_slot(%L)).total_txns > 0', slot_name), ' AND ' ORDER BY shard),
-    'a_slot_fails', string_agg(
-      format('%s(%L::regclass, %L::text, %L::text, %L::text) IS NOT NULL',
-             $name$outbox_home.outbox_slot_check$name$, outbox, slot_name, publication_name, row_filter),
-      E'\n         OR ' ORDER BY shard),
+    'named_checks', string_agg(
+      format('%s(%L::regclass, %L::text, %L::text, %L::text)', $name$outbox_home.outbox_slot_check$name$, outbox, slot_name, publication_name, row_filter),
+      ', ' ORDER BY shard),
     -- The first 5 bytes of an LSN change every 16 MB, and the first 6 every 64 kB: at least once per WAL segment.
     'lsn_bytes', CASE WHEN pg_size_bytes(current_setting('wal_segment_size')) >= pg_size_bytes('16MB') THEN 5 ELSE 6 END)
   INTO STRICT parts
   FROM outbox_home.outbox_shards WHERE outbox_table = outbox;
+  parts := parts || outbox_home.outbox_template_copy_decision(outbox, parts);
 
   check_slots := outbox_home.outbox_fill($template$
-      IF NOT has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT')
-         OR {{a_slot_fails}} THEN
+    DECLARE
+      slots_work boolean;
+      slots_keep_wal boolean;
+      copying_is_due boolean;
+      ignored text;
+    BEGIN
+      IF has_table_privilege('pg_catalog.pg_replication_slots'::regclass, 'SELECT') THEN
+        SELECT bool_and(state.fault IS NULL), bool_and(state.keeps_wal), {{copying_is_due}}
+        INTO slots_work, slots_keep_wal, copying_is_due
+        FROM (VALUES {{shards}}) AS shard (slot, publication, filter),
+          {{slot_state}}({{table_literal}}::regclass, shard.slot, shard.publication, shard.filter) AS state;
+      END IF;
+      IF slots_work IS NOT TRUE THEN
+        IF false THEN -- After the registry was truncated, outboxctl reads the names of slots and publications here.
+          PERFORM {{named_checks}};
+        END IF;
         -- No relay would find the event in the WAL, so it stays in the table.
         {{write_fallback}}
         RETURN {{id_result}};
-      END IF;$template$::text, parts);
-  IF copy_setting IS NOT NULL THEN
-    check_slots := check_slots || outbox_home.outbox_fill($template$
-      PERFORM set_config({{copy_setting}}, {{needs_copies}}({{slots}}::text[], make_interval(secs => {{seconds}}))::text, false);$template$::text,
-      parts || jsonb_build_object(
-        'copy_setting', quote_literal(copy_setting),
-        'needs_copies', $name$outbox_home.outbox_needs_copies$name$,
-        'seconds', quote_nullable((SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox))));
-  END IF;
+      END IF;{{decide_copying}}$template$::text, parts);
   IF current_setting('server_version_num')::integer < 150000 THEN
-    RETURN check_slots || E'\n';
+    RETURN check_slots || E'\n    END;\n';
   END IF;
 
   -- Aurora has no current LSN without logical replication. A slot that has decoded a transaction proves that it is on.
@@ -52,11 +60,11 @@ BEGIN
       concat(floor(date_part('epoch', clock_timestamp())), ' ', substr(pg_lsn_send(pg_current_wal_lsn()), 1, {{lsn_bytes}})) END;
   BEGIN
     IF (current_setting({{cache}}, true) = moment) IS NOT TRUE THEN{{check_slots}}
-      IF moment IS NOT NULL AND {{slots_are_read}}
-         AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0' THEN
-        PERFORM set_config({{cache}}, moment, false) FROM pg_replication_slots
-        WHERE slot_name = ANY ({{slots}}) HAVING bool_and(wal_status IN ('reserved', 'extended'));
+      IF moment IS NOT NULL AND slots_keep_wal AND coalesce(current_setting('idle_replication_slot_timeout', true), '0') = '0'
+         AND {{slots_are_read}} THEN
+        ignored := set_config({{cache}}, moment, false);
       END IF;
+    END;
     END IF;
   END;
 $template$::text, parts || jsonb_build_object('check_slots', check_slots));
@@ -64,3 +72,44 @@ END
 $function$;
 
 COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
+
+-- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
+-- of the query that checks the slots, and decide_copying has the statements that follow a successful check. The answer
+-- "copy" always comes from outbox_needs_copies, which is expensive, so the fragments avoid calling it where they can.
+CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+DECLARE
+  copy_setting CONSTANT text := outbox_home.outbox_template_copy_setting(outbox);
+  seconds CONSTANT float8 := (SELECT extract(epoch FROM copy_after)::float8 FROM outbox_home.outbox_copy_times WHERE outbox_table = outbox);
+BEGIN
+  IF copy_setting IS NULL THEN
+    RETURN jsonb_build_object('copying_is_due', 'false', 'decide_copying', '');
+  END IF;
+  parts := parts || jsonb_build_object(
+    'copy_setting', quote_literal(copy_setting),
+    'decided_at', quote_literal(copy_setting || '_at'),
+    'copying', $name$outbox_home.outbox_copying$name$,
+    'is_due', $name$outbox_home.outbox_is_copying_due$name$,
+    'needs_copies', $name$outbox_home.outbox_needs_copies$name$,
+    'copy_after', format('make_interval(secs => %L)', seconds));
+
+  RETURN jsonb_build_object(
+    'copying_is_due', outbox_home.outbox_fill($template$EXISTS (
+          SELECT FROM {{copying}} AS copying WHERE copying.slot_name = ANY ({{slots}}::text[]) AND {{is_due}}(copying.*, {{copy_after}}))$template$::text, parts),
+    'decide_copying', outbox_home.outbox_fill(CASE WHEN seconds = 0 THEN $template$
+      -- Every event is to be copied, so the answer "copy" is kept for a minute, as long as copying is due.
+      IF NOT copying_is_due THEN
+        ignored := set_config({{copy_setting}}, 'false', false);
+      ELSIF (current_setting({{copy_setting}}, true) = 'true'
+             AND date_part('epoch', clock_timestamp()) - nullif(current_setting({{decided_at}}, true), '')::bigint BETWEEN 0 AND 60) IS NOT TRUE THEN
+        ignored := set_config({{decided_at}}, floor(date_part('epoch', clock_timestamp()))::bigint::text, false);
+        ignored := set_config({{copy_setting}}, {{needs_copies}}({{slots}}::text[], {{copy_after}})::text, false);
+      END IF;$template$ ELSE $template$
+      ignored := set_config({{copy_setting}}, CASE WHEN copying_is_due THEN {{needs_copies}}({{slots}}::text[], {{copy_after}})::text ELSE 'false' END, false);$template$
+      END, parts));
+END
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy_decision(regclass, jsonb) IS 'Private: part of outbox_regenerate.';

@@ -17,7 +17,38 @@ BEGIN
         FROM ({{events}}) AS event$template$::text, parts),
     'delete_inserted', outbox_home.outbox_fill('DELETE FROM {{table}} AS outbox WHERE outbox.ctid = {{inserted_rows}}'::text, parts));
 
-  IF copy_setting IS NOT NULL THEN
+  IF copy_setting IS NOT NULL AND (parts -> 'is_row_form')::boolean THEN
+    -- For one row, three plain statements cost less than a WITH query. The block's label keeps the variables apart from
+    -- columns that a user has added.
+    with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN <<inserted>> DECLARE
+      place tid;
+      id uuid;
+      aggregate_id text;
+      event json;
+      lsn pg_lsn;
+    BEGIN
+      -- The copy's LSN is read before an AFTER trigger can write a later event, because recovery orders by it.
+      INSERT INTO {{table}} AS outbox ({{columns}}, published_at) VALUES ($6, $1, $2, $3, $4, $5, now())
+      RETURNING outbox.ctid, outbox.id, outbox.aggregate_id, to_json(outbox.*), pg_current_wal_insert_lsn()
+      INTO inserted.place, inserted.id, inserted.aggregate_id, inserted.event, inserted.lsn;
+
+      -- A safety copy keeps the event in case the slot is lost.
+      IF FOUND THEN
+        {{copy}};
+      END IF;
+
+      IF current_setting('transaction_isolation') = 'serializable' THEN
+        DELETE FROM {{table}} AS outbox WHERE outbox.ctid = inserted.place;
+      ELSE
+        DELETE FROM {{table}} AS outbox WHERE outbox.id = inserted.id;
+      END IF;
+    END;
+    ELS$template$::text,
+      parts || jsonb_build_object(
+        'copy_setting', quote_literal(copy_setting),
+        'copy', outbox_home.outbox_template_copy(
+          outbox, '(SELECT inserted.id, inserted.aggregate_id, inserted.event)'::text, 'inserted.lsn'::text)));
+  ELSIF copy_setting IS NOT NULL THEN
     with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
       -- A safety copy keeps the event in case the slot is lost.
       WITH inserted AS (
@@ -50,7 +81,7 @@ BEGIN
     ELSE
       {{insert}};
 
-      -- The way through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
+      -- A delete through the index lets PostgreSQL prune the page, so that the next insert can reuse it.
       DELETE FROM {{table}} AS outbox WHERE outbox.id = {{given_ids}};
     END IF;
 

@@ -18,7 +18,7 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * @param limits limits that the server cannot report
  * @param walDirectoryInterval time between two measurements of the WAL directory, which cost more
  *     than all the monitor's other queries
- * @param canary the canary's settings; null to write nothing
+ * @param canary the canary's settings; null to turn it off
  */
 public record ServerConfig(
     String name,

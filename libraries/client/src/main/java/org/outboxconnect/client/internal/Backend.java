@@ -70,7 +70,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** The consumers that have inbox rows. */
   List<String> consumers(InboxSchema schema) throws SQLException;
 
-  /** Deletes up to {@code limit} inbox rows that were received between the two times. */
+  /** Deletes up to {@code limit} inbox rows that were received before {@code until}. A backend may start its scan at {@code after}, up to which earlier batches have deleted. */
   Pruned prune(InboxSchema schema, OffsetDateTime until, OffsetDateTime after, int limit)
       throws SQLException;
 

@@ -55,6 +55,20 @@ class SerializableIT {
   }
 
   @Test
+  void should_fail_no_transaction_when_every_event_is_copied() throws SQLException {
+    CdcRelay.copyEverything(database.admin());
+
+    int ofRowForm =
+        failuresOf(connection -> Sql.run(connection, "SELECT outbox_write('o', 'a', 'E', '1')"));
+    int ofArrayForm = failuresOf(connection -> Event.write(connection, anEvent(), anEvent()));
+
+    assertThat(ofRowForm).isZero();
+    assertThat(ofArrayForm).isZero();
+    assertThat(database.texts("SELECT count(*) FROM outbox_copies"))
+        .containsExactly(String.valueOf(PAIRS * 3 * 3));
+  }
+
+  @Test
   void should_show_the_fault_when_the_rows_are_deleted_by_id() throws SQLException {
     int failures = failuresOf(SerializableIT::insertAndDeleteById);
 

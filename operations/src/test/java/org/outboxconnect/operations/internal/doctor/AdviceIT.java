@@ -97,6 +97,21 @@ class AdviceIT {
   }
 
   @Test
+  void should_accept_write_functions_that_were_generated_in_another_time_zone() throws Exception {
+    shop.installSchema();
+    shop.run(
+        "ALTER TABLE outbox ADD CHECK ((headers ->> 'at')::timestamptz > '2024-01-01 00:00+00')",
+        "SELECT outbox_set_relay('cdc', messages => true) FROM set_config('TimeZone', 'Pacific/Chatham', true)");
+
+    assertThat(
+            shop.texts(
+                "SELECT count(*) FROM pg_proc WHERE proname = 'outbox_emit' AND prosrc LIKE '%2024-01-01%'"))
+        .containsExactly("2");
+    assertThat(shop.ctl().withoutConnect().withoutKafka().run("doctor").text())
+        .doesNotContain("not regenerated");
+  }
+
+  @Test
   void should_replace_a_publication_with_capitals_and_keep_the_events_in_its_slot()
       throws Exception {
     install(RELEASED, "OrderEvents");

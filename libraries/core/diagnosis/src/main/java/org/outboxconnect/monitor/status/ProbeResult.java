@@ -20,7 +20,7 @@ import org.outboxconnect.monitor.sample.Surroundings;
  */
 public record ProbeResult(String probe, Reading<?> reading) {
 
-  /** All probes of a poll, in a fixed order, except those that had nothing to read. */
+  /** Returns the result of each probe of a poll, in a fixed order. A probe that runs for each slot or outbox is omitted if there is none. */
   public static List<ProbeResult> of(Look look) {
     ServerSample sample = look.sample();
     Surroundings around = sample.around();
