@@ -11,6 +11,7 @@
 -- Works on table "outbox", or on that of setting outbox.table_name, as the search_path finds it. Needs its
 -- owner's rights (a superuser, or a member of outbox_owner) and CREATE on the database; to add a table,
 -- those of the publication's owner, too.
+-- The setting outbox.publication_name does not register that name. To give an outbox another publication, call outbox_create first.
 -- If the search_path has no table "outbox", and the only installation is in schema outbox_connect, it uses that one.
 
 DO $block$

@@ -11,6 +11,7 @@
 --
 -- Works on table "outbox", or on that of setting outbox.table_name. The settings outbox.publication_name and
 -- outbox.shards also default to its registered values. Three shards have the slots "outbox_3_0" to "outbox_3_2".
+-- The setting outbox.slot_name does not register that name. To give an outbox another slot, call outbox_create first.
 -- If the search_path has no table "outbox", and the only installation is in schema outbox_connect, it uses that one.
 
 DO $block$

@@ -55,7 +55,7 @@ public interface StoreAdmin extends AutoCloseable {
   List<Finding> check();
 
   /**
-   * Returns the findings that need a scan of all stored events. Only {@code outboxctl doctor} asks for them.
+   * Returns the findings that are too expensive for every poll, for example because they need a scan of all stored events. {@code doctor} asks for them, and {@code status} after a query has failed.
    */
   default List<Finding> inspect() {
     return List.of();
