@@ -58,8 +58,9 @@ COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, tex
   'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
 
 -- Rehearses the adoption to find what would fail later, and rolls its changes back. It takes the sample rows from the last
--- pages of the table, because those usually hold the newest rows. The rehearsal can show that forwarded rows cannot be
--- marked as published. Other rules apply to an adoption that does not mark rows, so these rules are then checked again.
+-- pages of the table, because those usually hold the newest rows. An adoption can mark each forwarded row by setting the
+-- table's own "published" column, and the rehearsal can show that this fails. The adoption then does not mark rows. That
+-- changes which unique indexes of the table are a problem, so the function repeats the checks of those indexes.
 CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -119,7 +120,8 @@ $function$;
 COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
   'Private: rehearses an adoption, reports what it will do, and changes nothing.';
 
--- Rows that tie in the ordering columns can be ordered only by their system columns, which are not always reliable. A
+-- Warns if the order of the rows that the adoption has to send is uncertain. Rows of one aggregate that have equal values
+-- in the ordering columns can be ordered only by their system columns, which are not always reliable. A
 -- committed update changes xmin, so different values of xmin do not prove the order of the inserts. An update that was
 -- rolled back overwrites cmin, and sets xmax. The rows of one statement are ordered only by their address (ctid), but a
 -- small row can go to an earlier page, and CLUSTER moves all rows. The function warns in these cases.

@@ -77,7 +77,8 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_order_columns(outbox_adoptions) IS
   'Private: the other columns that may decide the order of rows.';
 
--- Checks that the ID column of a table is unique before outbox_adopt uses it for event IDs. A numeric ID without a default
+-- Checks that the ID column of a table is unique before outbox_adopt, which makes an application's existing table a source
+-- of events, uses it for event IDs. A numeric ID without a default
 -- is suspect if it is unique only together with other columns, because the application probably counts per aggregate or
 -- tenant.
 CREATE FUNCTION outbox_adoption_id_problem(adoption outbox_adoptions, reads_rows boolean) RETURNS text

@@ -1,4 +1,5 @@
--- outbox_adopt enables its triggers with ENABLE ALWAYS. If someone disables such a trigger and then runs a plain ENABLE
+-- Returns whether the triggers that forward an adopted table's inserts still exist and have stayed enabled. outbox_adopt
+-- enables these triggers with ENABLE ALWAYS. If someone disables such a trigger and then runs a plain ENABLE
 -- TRIGGER, the trigger is in the ordinary enabled state instead. This function therefore also notices a trigger that was
 -- disabled for a while.
 CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean

@@ -1,8 +1,9 @@
 -- Runs one transaction of outbox_adopt, and returns the next step. outbox_adopt adopts an application's existing table,
 -- which means that a trigger forwards the table's inserts to an outbox.
 --
--- The step "start" commits synchronously, because the next step may read the previous relay's slot, which shows only
--- commits that have been flushed. The steps "drain" and "finish" mark forwarded rows as published, and so can wait for row
+-- The step "start" commits synchronously, which also flushes all earlier commits. The next step may read the slot of the
+-- relay that published the table before the adoption, and a slot shows only commits that have been flushed. The steps
+-- "drain" and "finish" mark forwarded rows as published, and so can wait for row
 -- locks. Their short lock_timeout makes them give up before PostgreSQL could abort an application's transaction to resolve
 -- a deadlock.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)

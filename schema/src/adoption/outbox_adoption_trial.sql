@@ -1,4 +1,6 @@
--- Tests the triggers that outbox_adopt is about to create. Each candidate row is first inserted without the triggers. If
+-- Tests the triggers that outbox_adopt is about to create on an application's table, by inserting a trial row and rolling
+-- it back. The candidates for that row come from outbox_adoption_trial_rows. Each candidate row is first inserted without
+-- the triggers. If
 -- that already fails, the row says nothing about the triggers, and the next candidate is tried.
 CREATE FUNCTION outbox_adoption_trial(INOUT adoption outbox_adoptions, with_history boolean, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
@@ -48,7 +50,8 @@ COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, t
 -- Returns statements that insert a trial row. An existing row is known to satisfy the table's constraints, so the first
 -- choice is to delete such a row and insert it again. However, even a delete that is rolled back overwrites the row's cmin,
 -- which is used to order the unsent rows. To keep that order, the function picks the last unsent row, and runs empty DELETE
--- statements until its own command counter is above that row's cmin.
+-- statements until its own command counter is above that row's cmin. The delete then leaves a higher cmin, so the row stays
+-- last. The function also returns an INSERT of an invented row, in case no existing row works.
 CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -103,7 +106,9 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
   'Private: ways to insert one row into a table, the most realistic first.';
 
--- After each statement, this function clears the setting outbox.deleted_*. With that setting left in place, the trigger
+-- Runs the statements for one trial row, rolls them back, and returns the error, or NULL if they worked. The statements can
+-- be a DELETE followed by an INSERT of the same row. After each statement, this function clears the setting
+-- outbox.deleted_*, in which the adoption's trigger notes a deleted row. With that setting left in place, the trigger
 -- would take the trial's DELETE and INSERT for an update that moves a row to another partition.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql

@@ -21,8 +21,7 @@ final class Alert {
   static final int POLLS_TO_FIRE = 2;
 
   /**
-   * How long an outbox may have no relay before its alert fires. The restart of a service with an
-   * embedded relay takes less.
+   * How long an outbox may have no relay before its alert fires. A service with an embedded relay restarts in less time, so a restart raises no alert.
    */
   private static final Duration RELAY_RESTART = Duration.ofMinutes(1);
 
@@ -30,8 +29,7 @@ final class Alert {
   static final int POLLS_TO_RESOLVE = 3;
 
   /**
-   * The kinds of finding that fire on the first poll. They never clear by themselves, or already
-   * include a waiting time.
+   * The kinds of finding that fire on the first poll. Waiting for a second poll is unnecessary, because each of them either never clears by itself or is reported only after its condition has lasted for some time.
    */
   private static final Set<FindingKind> IMMEDIATE =
       Set.of(

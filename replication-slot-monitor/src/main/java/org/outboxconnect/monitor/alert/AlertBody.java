@@ -37,7 +37,7 @@ final class AlertBody {
       }
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter never throws it
+      throw new UncheckedIOException(e); // Unreachable, because writing to a StringWriter cannot fail.
     }
     return text.toString();
   }

@@ -20,7 +20,7 @@ record PollResult(Instant at, String server, boolean polled, List<Finding> findi
     findings = List.copyOf(findings);
   }
 
-  /** Whether the absence of this alert's finding means that the alert is resolved. */
+  /** Whether this poll has examined the subject of the given alert. Only then does the absence of the alert's finding mean that the problem is gone. */
   boolean covers(AlertKey key) {
     return key.subject().server().equals(server)
         && (polled || key.kind() == FindingKind.SERVER_UNREACHABLE)

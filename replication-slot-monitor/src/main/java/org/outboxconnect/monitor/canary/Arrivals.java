@@ -57,8 +57,7 @@ final class Arrivals implements AutoCloseable {
   }
 
   /**
-   * Records that the reader is at the end of the topic. It does not read earlier messages, so they
-   * are no longer expected.
+   * Records that the Kafka consumer has connected and is positioned at the end of the topic. The consumer will not read earlier records, so this method stops waiting for the canary messages that were written before.
    */
   void connected() {
     expected.forget();

@@ -26,7 +26,7 @@ final class Expected {
       oldest = written;
     }
     if (messages.size() == MOST) {
-      messages.removeFirst(); // the dropped message still counts as waiting
+      messages.removeFirst(); // The field oldest is unchanged, so the dropped message still counts as waiting.
     }
     messages.addLast(new Message(text, written));
   }

@@ -29,7 +29,7 @@ final class Pending {
 
   /**
    * Removes the messages up to the slot's confirmed LSN, and records how long the newest of them
-   * took. The poll's time is an upper bound on when they were confirmed.
+   * took. The duration is an upper bound, because it is measured to {@code seen}, the time of the poll that noticed the confirmation.
    */
   void confirm(Lsn confirmed, Instant seen) {
     Message newest = null;

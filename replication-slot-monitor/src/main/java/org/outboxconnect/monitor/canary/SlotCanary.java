@@ -17,8 +17,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server. It records the end of WAL or writes a message, and detects in later
- * samples when the slots have confirmed that position. It has no connection of its own.
+ * The canary of one server. It notes a WAL position, which is either the current end of the WAL or the position of a logical decoding message that it writes. Each later poll of the server yields a {@link ServerSample}, from which the canary sees when the slots have confirmed that position. It has no connection of its own.
  *
  * <p>Only the polling thread calls {@link #after}; any thread may call {@link #statuses}.
  */
@@ -64,7 +63,7 @@ public final class SlotCanary implements AutoCloseable {
    *
    * @param server name of the server in the configuration
    * @param config what to write, and which slots must confirm it
-   * @param writer writes on the connection of the poller
+   * @param writer writes the messages, on the connection with which the monitor polls the server
    * @param clock the monitor's clock
    */
   public static SlotCanary of(
@@ -116,7 +115,7 @@ public final class SlotCanary implements AutoCloseable {
 
   private void write(Instant now) {
     String text = Token.next();
-    arrivals.expect(text, now); // register it before it can arrive
+    arrivals.expect(text, now); // Expect the text before writing it, so that an early arrival in Kafka is not missed.
     Reading<Lsn> position = writer.emit(config.prefix(), text);
     if (position instanceof Reading.Unknown<Lsn> unknown) {
       writeProblem = "The message could not be written: " + unknown.detail();

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  */
 final class Token {
 
-  private static final String BEGINNING = "canary"; // plus a UUID's 36 characters makes 42
+  private static final String BEGINNING = "canary"; // With a UUID's 36 characters, the text has 42 bytes, a multiple of three.
 
   private Token() {}
 

@@ -5,7 +5,7 @@ final class ExitCode {
 
   static final int GOOD = 0;
 
-  /** The address can't be bound. */
+  /** The monitor's HTTP server cannot bind its listen address. */
   static final int NOT_SERVING = 1;
 
   /** The output cannot be written: the disk is full, or the reader has closed the pipe. */

@@ -60,8 +60,7 @@ public final class Main implements Callable<Integer> {
   private final Program program;
   private List<String> secrets = List.of();
 
-  // These sets are filled by methods, because picocli would discard the values given before the
-  // command name. The methods need an explicit order, since reflection returns them in any order.
+  // The options --connect and --connector are declared on methods that fill these sets. If they were declared on the fields, picocli would discard the values given before the command name. The methods set "order" to fix their place in the help, because reflection returns methods in any order.
   private final Set<String> connect = new LinkedHashSet<>();
   private final Set<String> connectors = new LinkedHashSet<>();
 
@@ -119,14 +118,14 @@ public final class Main implements Callable<Integer> {
    * @param arguments the command line
    */
   public static void main(String[] arguments) {
-    Locale.setDefault(Locale.ROOT); // no localized words or digits
+    Locale.setDefault(Locale.ROOT); // Keeps localized words and digits out of the output.
     System.getProperties().putIfAbsent("org.slf4j.simpleLogger.defaultLogLevel", "off");
     if (!LibFolder.runsAgain(Main.class, arguments)) {
       System.exit(new Main(Console.system(), new Program()).execute(arguments));
     }
   }
 
-  /** Runs a command line; prints, never exits. */
+  /** Runs a command line, prints its output and returns the exit code. It does not exit the JVM. */
   int execute(String... arguments) {
     CommandLine line = commandLine();
     boolean check = Arrays.asList(arguments).contains(CHECK);
@@ -174,7 +173,7 @@ public final class Main implements Callable<Integer> {
       return refuse(requireNonNull(fault.getMessage()), check);
     }
     if (fault instanceof InterruptedException) {
-      return ExitCode.GOOD; // the user has interrupted a watch
+      return ExitCode.GOOD; // The user has interrupted the watch command, which is its normal end.
     }
     if (check) {
       return refuse("The check failed: " + fault, true);
@@ -198,14 +197,13 @@ public final class Main implements Callable<Integer> {
   }
 
   /**
-   * Masks the arguments that may contain a password. Errors quote arguments, or the value of an
-   * argument such as {@code --config=…}.
+   * Masks, in an error message, the command-line arguments that may contain a password. An error can quote a whole argument, or only the value of an argument such as {@code --config=…}, so this method searches for the value.
    */
   private String masked(String message) {
     String masked = message;
     for (String argument : secrets) {
       String value = argument.replaceFirst("^--?[\\w-]+=", "");
-      // An argument that was parsed as a path is quoted without its doubled slashes.
+      // Also mask the value with repeated slashes collapsed, because an error quotes a URL in that form if it was parsed as a file path.
       masked = masked.replace(value, "…").replace(value.replaceAll("/+", "/"), "…");
     }
     return masked;

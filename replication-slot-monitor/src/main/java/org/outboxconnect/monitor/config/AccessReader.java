@@ -22,7 +22,7 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Declares and reads a server's URL, user and password. Its error messages never quote a value. */
+/** Reads a server's URL, user and password from the configuration. Each call that reads a key also declares the key's syntax and documentation. Its error messages never quote a value. */
 final class AccessReader {
 
   private static final String ANY_URL = "jdbc:postgresql:";
@@ -30,8 +30,7 @@ final class AccessReader {
   private static final Pattern SECRET = Pattern.compile("(?i)passw|secret|token|credential|arg$");
 
   /**
-   * The URL parameters that are checked even with a driver plugin. A plugin's properties are
-   * unknown, but secrets and misspelled TLS settings are still rejected.
+   * Matches the URL parameters that are checked even if the URL uses a plugin of the JDBC driver. Other parameters are then accepted unchecked, because the monitor does not know a plugin's properties, but secrets and misspelled TLS settings are still rejected.
    */
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");
@@ -84,7 +83,7 @@ final class AccessReader {
       Section section, String text, @Nullable String user, @Nullable Supplier<String> password) {
     try {
       StoreUrl url = StoreUrl.resolve(text, user, section.environment());
-      StoreAdmin.of(url, Duration.ZERO).close(); // finds the store and its driver
+      StoreAdmin.of(url, Duration.ZERO).close(); // Fails if this kind of database is unsupported or its driver is missing.
       return new Result(
           new ServerAccess(
               url.url(),

@@ -6,13 +6,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how long a slot's consumer takes to confirm a WAL position.
+ * The settings of the canary, which measures how long a slot's consumer takes to confirm a WAL position.
  *
  * @param interval time between two measurements
  * @param slots slots that have to confirm the position
  * @param prefix the prefix of a logical decoding message that marks the position; empty to write
  *     nothing
- * @param kafka how to check its arrival in Kafka; null to check only the slot
+ * @param kafka how to check that message's arrival in Kafka; null to check only the slot
  */
 public record CanaryConfig(
     Duration interval, Set<String> slots, String prefix, @Nullable Kafka kafka) {
@@ -23,7 +23,7 @@ public record CanaryConfig(
   }
 
   /**
-   * Where a message arrives in Kafka; needs {@code kafka-clients} in {@code lib/} beside the jar.
+   * Says where the canary's messages arrive in Kafka. Reading them needs {@code kafka-clients} in the directory {@code lib/} beside the monitor's jar.
    *
    * @param propertiesFile settings of the consumer
    * @param topic topic of the messages

@@ -10,7 +10,7 @@ import org.outboxconnect.contract.internal.Nearest;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 
-/** Declares and reads the keys below {@code connect-clusters}. */
+/** Reads the configuration keys below {@code connect-clusters}. Each call that reads a key also declares the key's syntax and documentation. */
 final class ClusterReader {
 
   private ClusterReader() {}

@@ -45,7 +45,7 @@ final class Input {
   /** A value, and the environment variable or command-line option that it came from. */
   record Variable(String value, String origin) {}
 
-  /** A declared setting. A group has an empty {@code variable}; list indexes are 0. */
+  /** A declared setting, or a group of settings. {@code variable} is the name of its environment variable, and is empty for a group. In {@code path} and {@code variable}, the index 0 stands for any item of a list. */
   record Key(String path, String variable, String expected, String fallback, String description) {}
 
   Input(Map<String, String> environment, @Nullable List<Key> catalog) {
@@ -85,8 +85,7 @@ final class Input {
   }
 
   /**
-   * Reports the known variables that no reader used. That happens only if a variable's list has no
-   * item with the previous index.
+   * Reports the environment variables that name a valid key but were never read. That happens only if the indexes of a list have a gap, for example if a variable sets item 2 of a list that has no item 1.
    */
   void reportUnusedVariables() {
     variables.forEach(

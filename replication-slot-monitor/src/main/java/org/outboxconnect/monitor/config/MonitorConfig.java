@@ -16,7 +16,7 @@ import org.outboxconnect.monitor.verdict.Thresholds;
  * @param listen where HTTP is served
  * @param pollInterval time between two polls of a server
  * @param historyDirectory directory for the servers' histories; null to keep none across restarts
- * @param thresholds the thresholds of the rules
+ * @param thresholds the thresholds at which the monitor raises findings
  * @param servers the servers to monitor; at least one, with distinct names
  * @param connectClusters clusters of Kafka Connect whose connectors belong to slots
  * @param webhooks where alerts go

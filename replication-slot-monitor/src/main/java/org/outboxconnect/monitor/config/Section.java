@@ -39,7 +39,7 @@ final class Section {
     this.tree = tree;
   }
 
-  /** Reads a YAML node, whose variables start with {@code prefix}, as a group. */
+  /** Reads a YAML node as a group of settings. The environment variables that override those settings start with {@code prefix}. */
   static <T> T read(
       Input input, String path, String prefix, @Nullable Object node, Function<Section, T> reader) {
     if (!(node instanceof Map) && !isEmpty(node)) {
@@ -133,7 +133,7 @@ final class Section {
     return value == null ? null : () -> value;
   }
 
-  /** Registers a file for {@code --check-config}. */
+  /** Returns the secret that is stored in a file, and notes the file so that {@code --check-config} can test whether it is readable. */
   <T> SecretFile<T> secretFile(String key, Path file, ValueSyntax<T> syntax) {
     SecretFile<T> secret = new SecretFile<>(pathOf(key), file, syntax);
     if (isValid(key)) {
@@ -152,7 +152,7 @@ final class Section {
     return has(key) || input.catalog != null ? group(key, description, reader) : null;
   }
 
-  /** Reads a list of groups, which must differ in {@code idKey}. */
+  /** Reads a list of groups, each of which must have a different value for the key {@code idKey}. */
   <T> List<T> groups(
       String key,
       String description,

@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** Declares and reads the keys below {@code servers}. */
+/** Reads the configuration keys below {@code servers}. Each call that reads a key also declares the key's syntax and documentation. */
 final class ServerReader {
 
   private ServerReader() {}

@@ -30,8 +30,7 @@ import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 
 /**
  * Reads a YAML file into maps, lists and strings, within limits on size and depth. Aliases are
- * rejected because they can expand without bound. So are anchors and tags, which are usually the
- * start of an unquoted password.
+ * rejected because they can expand without bound. Anchors and tags are rejected too, because what looks like one is usually an unquoted password that starts with {@code &} or {@code !}.
  */
 final class YamlFile {
 
@@ -87,7 +86,7 @@ final class YamlFile {
     LoadSettings settings =
         LoadSettings.builder()
             .setSchema(new FailsafeSchema())
-            .setTagConstructors(Map.of(Tag.NULL, nothing -> "")) // FailsafeSchema cannot construct null
+            .setTagConstructors(Map.of(Tag.NULL, nothing -> "")) // Read null as "", because FailsafeSchema cannot construct null.
             .setMaxAliasesForCollections(0)
             .setAllowDuplicateKeys(false)
             .build();
@@ -139,7 +138,7 @@ final class YamlFile {
   }
 
   private static String at(YamlEngineException failure, String text) {
-    if (failure instanceof ReaderException unprintable) { // has no mark
+    if (failure instanceof ReaderException unprintable) { // It has only an offset, so compute line and column.
       String before = text.substring(0, Math.min(unprintable.getPosition(), text.length()));
       long line = before.chars().filter(letter -> letter == '\n').count() + 1;
       return " at line %d, column %d".formatted(line, before.length() - before.lastIndexOf('\n'));

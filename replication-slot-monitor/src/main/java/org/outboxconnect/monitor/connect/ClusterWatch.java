@@ -60,7 +60,7 @@ final class ClusterWatch implements AutoCloseable {
   /**
    * One poll of a connector.
    *
-   * @param slot the connector's slot as configured, or else from the connector's settings
+   * @param slot the connector's slot as named in the monitor's configuration; if that names none, the slot from the connector's own settings
    * @param earlierOffset the offset that an earlier poll read, if this poll did not request the offset; it is used only for display
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
@@ -75,7 +75,7 @@ final class ClusterWatch implements AutoCloseable {
       long started,
       long ended) {
 
-    /** The reading with the offset that was read last. */
+    /** Returns the reading for display. If this poll did not request the offset, the result has the offset from an earlier poll. */
     Reading<ConnectSample> shown() {
       Lsn offset = earlierOffset;
       return offset == null

@@ -35,7 +35,7 @@ public final class ConnectClusters implements AutoCloseable {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
-            new ThreadPoolExecutor.DiscardPolicy()); // the HttpClient briefly outlives close()
+            new ThreadPoolExecutor.DiscardPolicy()); // Drops the tasks that the HttpClient still submits shortly after close().
     if (configs.isEmpty()) { // create no HttpClient, because it would start a thread at once
       this.clusters = List.of();
     } else {
@@ -50,7 +50,7 @@ public final class ConnectClusters implements AutoCloseable {
    *
    * @param configs the clusters
    * @param pollInterval time between two polls of a server
-   * @param clock times the restarts of tasks
+   * @param clock the clock that decides when the restart of a failed task is due
    */
   public static ConnectClusters of(
       List<ConnectClusterConfig> configs, Duration pollInterval, InstantSource clock) {
@@ -67,7 +67,7 @@ public final class ConnectClusters implements AutoCloseable {
     return new SlotConnectors(server, clusters);
   }
 
-  /** The status of each connector, and one more for each cluster whose discovery is incomplete. */
+  /** Returns the status of each connector. If the monitor could not identify all relevant connectors of a cluster, the list has an additional status that reports this problem. */
   public List<ConnectorStatus> statuses() {
     return clusters.stream().flatMap(ClusterWatch::statuses).toList();
   }

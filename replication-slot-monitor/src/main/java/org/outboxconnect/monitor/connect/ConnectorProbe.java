@@ -19,7 +19,7 @@ import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
-/** Reads the connectors of one cluster. Not thread-safe. */
+/** Reads the state, settings and offsets of one Kafka Connect cluster's connectors through the REST API. Not thread-safe. */
 final class ConnectorProbe {
 
   /** The total time allowed for all requests about one connector. It is shorter than the default poll interval. */
@@ -50,7 +50,7 @@ final class ConnectorProbe {
   }
 
   /**
-   * Like {@link #read(String)}, but requests the offsets only if they are due, or if the connector
+   * Like {@link #read(String)}, but requests the offsets only if {@code areOffsetsDue} is true, or if the connector
    * or a task is not running.
    */
   Reading<ConnectSample> read(String connector, boolean areOffsetsDue) {

@@ -36,7 +36,7 @@ record ConnectorSettings(ConnectorModel model) {
                 .collect(Collectors.toMap(key -> key, key -> json.text(key, "").strip()))));
   }
 
-  /** The slot name; null if there is none, or if only the worker can resolve it. */
+  /** The slot name; null if there is none, or if the setting is a config provider reference, which only the worker can resolve. */
   @Nullable String knownSlot() {
     return model.slot().isEmpty() || ConnectorModel.isReference(model.slot()) ? null : model.slot();
   }
@@ -68,7 +68,7 @@ record ConnectorSettings(ConnectorModel model) {
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
         // Take the LSN of the newest commit or, before the first commit, of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
-        .filter(lsn -> lsn > 0) // OutboxCdcSource's first fallback rows have the offset 0
+        .filter(lsn -> lsn > 0) // 0 is not a WAL position. OutboxCdcSource stores it for its first fallback rows.
         .findFirst()
         .map(Lsn::new);
   }

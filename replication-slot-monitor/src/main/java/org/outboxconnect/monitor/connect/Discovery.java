@@ -42,14 +42,14 @@ record Discovery(
       return failed(unknown.reason(), "cannot list the connectors: " + unknown.detail());
     }
     Json listing = response.value().orElseThrow();
-    // A connector's localhost is the monitor's only if the workers run on the monitor's machine.
+    // Find out whether the workers run on the monitor's machine. Only then does "localhost" in a connector's settings mean the same host as it does for the monitor.
     boolean local = cluster.urls().stream().allMatch(u -> LOOPBACK.matcher(u.getHost()).matches());
     Map<String, Connector> found = new TreeMap<>();
     Set<String> undecidable = new TreeSet<>();
     Set<String> otherAddress = new TreeSet<>();
     for (ServerConfig server : cluster.discoverFor()) {
       if (server.access().isStore()) {
-        continue; // not PostgreSQL: its connectors hide their URL, so the operator must list them
+        continue; // This database is not PostgreSQL. Its connectors hide their database URL, so they cannot be discovered, and the operator must list them.
       }
       DatabaseUrl url = new DatabaseUrl(server.access().url(), server.access().user(), Map.of());
       for (String name : listing.fields().keySet()) {
@@ -63,7 +63,7 @@ record Discovery(
         if (matches.contains(server.name(), name, settings)) {
           found.putIfAbsent(name, new Connector(name, server.name(), null));
         } else if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
-          otherAddress.add(name); // another server, or another name of this one
+          otherAddress.add(name); // It reads another server, or knows this server by another name.
         } else if (ConnectorModel.isReference(
                 settings.host() + settings.port() + settings.database())
             || (!local && LOOPBACK.matcher(settings.host()).matches())) {

@@ -20,7 +20,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * A bounded JSON tree of a Connect response. It keeps only the scalar fields that the monitor uses,
  * so it never holds a password or stack trace. A missing node behaves like an empty one.
  *
- * @param text the value of a scalar; otherwise null
+ * @param text the value of a scalar; null for an object or an array
  * @param fields the fields of an object, or the elements of an array by index
  */
 record Json(@Nullable String text, Map<String, Json> fields) {

@@ -42,7 +42,7 @@ final class OffsetMatches {
   }
 
   /**
-   * Records the newest sample of a server. It must be older than the offsets that are read next.
+   * Records the newest sample of a server. The sample must have been taken before the offsets with which {@link #search} compares it are read.
    */
   void see(String server, ServerSample sample) {
     samples.put(server, sample);

@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Decides when to request the offsets of one running connector. The monitor makes this request rarely, because Connect logs several whole configurations each time.
+ * Decides when to request the offsets of one running connector. The monitor makes this request rarely, because each request makes the Connect worker write several complete configurations to its log.
  *
  * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. Once the offset fits, it keeps fitting while the same connection reads that slot: the slot
  * cannot be recreated or advanced, and the offsets cannot be changed, before that connection ends.

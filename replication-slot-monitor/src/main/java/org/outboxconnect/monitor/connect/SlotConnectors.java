@@ -41,7 +41,7 @@ public final class SlotConnectors {
     }
   }
 
-  /** Like {@link #read()}, and also identifies connectors by the slots of the newest sample. */
+  /** Polls the connectors like {@link #read()}. It first passes on the server's newest sample, so that a connector whose settings do not show its database can be identified by comparing its offset with the sample's slots. */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
     return read();
@@ -73,7 +73,7 @@ public final class SlotConnectors {
     try {
       poll.get(time.nanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException | ExecutionException late) {
-      return; // the previous result applies
+      return; // The poll is late or has failed, so the previous poll's result is used.
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }

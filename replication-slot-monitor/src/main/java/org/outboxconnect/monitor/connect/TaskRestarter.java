@@ -82,7 +82,7 @@ final class TaskRestarter {
               id.task(),
               id.connector(),
               plan.attempts());
-      case WAIT -> {} // it is running, or no restart is due yet
+      case WAIT -> {} // The task is running, or no restart is due yet.
     }
   }
 

@@ -49,7 +49,7 @@ final class WorkerLiveness {
 
   private boolean isSilent(String worker, TimeLeft time) {
     if (time.isOver()) {
-      return false; // no request was sent
+      return false; // No time is left to ask the worker, so nothing shows that it is dead.
     }
     if (rest.answers(worker, time)) {
       remember(worker);

@@ -61,7 +61,7 @@ public final class MonitorServer implements AutoCloseable {
    * @param alive whether the monitor is polling; called for each request
    * @param registry the metrics to serve; the board's metrics are added to it
    * @param clock used to compute the age of the status
-   * @throws ListenException if the address can't be used; nothing has been registered
+   * @throws ListenException if the address can't be used; in that case, no metrics have been added to the registry
    */
   public static MonitorServer start(
       MonitorConfig.Listen listen,
@@ -104,7 +104,7 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Returns the status with the current time. Ages then count up to now, even if no poll has
+   * Returns a copy of the status whose timestamp is the current time. The ages in a response are then measured up to now, even if no poll has
    * changed the status for a long time.
    */
   private static MonitorStatus at(MonitorStatus status, InstantSource clock) {

@@ -76,7 +76,7 @@ record Fields(JsonGenerator json) {
     if (value == null || value.isInfinite() || value.isNaN()) {
       json.writeNullField(name);
     } else if (value == Math.rint(value) && Math.abs(value) < Long.MAX_VALUE) {
-      json.writeNumberField(name, value.longValue()); // without an exponent
+      json.writeNumberField(name, value.longValue()); // A long is written without an exponent.
     } else {
       json.writeNumberField(name, value);
     }

@@ -40,7 +40,7 @@ record Family(
 
   MetricFamilyDescriptor descriptor() {
     LinkedHashSet<String> declared = new LinkedHashSet<>(labels);
-    declared.remove(name); // a state set adds this label itself
+    declared.remove(name); // A state set keeps its state in a label that is named after the metric. The Prometheus client adds that label itself.
     return MetricFamilyDescriptor.of(type, metadata(), declared);
   }
 

@@ -115,8 +115,7 @@ final class Group<T> {
   }
 
   /**
-   * Adds an info metric with facts as extra labels. It is omitted for an object whose facts are
-   * unknown.
+   * Adds an info metric, which reports text values, such as a version, in extra labels. {@code facts} has the names of those labels. The metric is omitted for an object for which {@code values} returns an empty list, which means that the values are unknown.
    */
   Group<T> info(String name, String help, List<String> facts, Function<T, List<String>> values) {
     Family family =

@@ -96,7 +96,7 @@ final class MonitorMetrics {
               "Time of the last server event of this kind, such as a role change",
               happening -> Numbers.timestamp(happening.event().at()));
 
-  /** The thresholds of a server. Monitors that share a Prometheus can have different ones. */
+  /** The monitor's thresholds, paired with the name of one server. They are exported for each server, because several monitors with different thresholds can report to the same Prometheus. */
   record ServerThresholds(String server, Thresholds thresholds) {
 
     static List<ServerThresholds> of(MonitorStatus status) {
@@ -106,7 +106,7 @@ final class MonitorMetrics {
     }
   }
 
-  /** A query of a server. */
+  /** The outcome of one of the queries that the monitor runs on a server. It is unrelated to the CDC relay's probe rows. */
   record Probe(String server, ProbeResult result) {
 
     static List<Probe> of(MonitorStatus status) {
@@ -121,7 +121,7 @@ final class MonitorMetrics {
     }
   }
 
-  /** The newest event of its kind. */
+  /** The newest server event of one kind, such as a change between primary and standby. It is not an outbox event. */
   record LatestEvent(String server, ServerStatus.Event event) {
 
     static List<LatestEvent> of(MonitorStatus status) {

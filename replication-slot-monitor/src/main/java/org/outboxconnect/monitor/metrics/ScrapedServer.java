@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.ServerStatus;
 
 /**
- * A server at the moment of a scrape.
+ * A monitored database server at the moment when Prometheus scrapes the metrics.
  *
  * @param server its status
  * @param stale whether the status may be outdated
@@ -32,7 +32,7 @@ record ScrapedServer(ServerStatus server, boolean stale) {
     return Optional.ofNullable(server.look());
   }
 
-  /** The value of a reading; empty if there is none. */
+  /** Returns one value that the last successful poll has read from the server, such as its last checkpoint. The result is empty if no poll has succeeded, or if that value could not be read. */
   <T> Optional<T> known(Function<Surroundings, Reading<T>> reading) {
     return look().flatMap(look -> reading.apply(look.sample().around()).value());
   }

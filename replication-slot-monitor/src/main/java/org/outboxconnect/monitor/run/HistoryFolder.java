@@ -15,7 +15,7 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 import org.outboxconnect.monitor.history.HistoryFile;
 
-/** The directory of the history files, one per server. This object locks the directory against other monitors until {@link #close} is called. */
+/** The directory of the history files, one per server, which keep the monitor's WAL measurements across restarts. This object locks the directory against other monitors until {@link #close} is called. */
 final class HistoryFolder implements AutoCloseable {
 
   /**
@@ -68,7 +68,7 @@ final class HistoryFolder implements AutoCloseable {
       Files.createDirectories(folder);
       tryOut(folder);
       for (Path one : made) {
-        Files.delete(one); // if kept, it would belong to this user instead of the monitor's user
+        Files.delete(one); // If it stayed, the directory would belong to the user who runs this check instead of the monitor's user.
       }
     } catch (IOException | SecurityException refused) {
       throw unwritable(folder, refused);
@@ -118,7 +118,7 @@ final class HistoryFolder implements AutoCloseable {
     try {
       lock.close();
     } catch (IOException atTheEnd) {
-      // The lock ends with the process.
+      // Ignore the failure. The operating system releases the lock when the process ends.
     }
   }
 

@@ -45,8 +45,7 @@ public final class Monitor implements AutoCloseable {
   private final List<Consumer<MonitorStatus>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * Counts the users of the shared resources: the loops and this object. A poll can outlive {@link
-   * #close}, so the last user cleans up.
+   * Counts the users of the Connect clients and the history directory. The users are each server's polling loop and this object. A poll can outlive {@link #close}, so whichever user finishes last closes those resources.
    */
   private final AtomicInteger users;
 
@@ -175,8 +174,7 @@ public final class Monitor implements AutoCloseable {
   }
 
   /**
-   * Whether every server is being polled, successfully or not. If a poll hangs beyond all
-   * deadlines, only a restart of the monitor helps.
+   * Whether every server is being polled, successfully or not. Returns false if a polling thread has died or a poll hangs beyond all deadlines. Only a restart of the monitor helps in that case.
    */
   public boolean isAlive() {
     return loops.stream().allMatch(loop -> loop.isAlive(System.nanoTime()));

@@ -80,7 +80,7 @@ final class ServerWatch {
   }
 
   /**
-   * Saves the history. A failure, such as a full disk, causes one warning and does not stop the
+   * Saves the server's WAL measurements to its history file, so that they survive a restart. A failure, such as a full disk, causes one warning and does not stop the
    * polls.
    */
   void saveHistory() {
@@ -113,7 +113,7 @@ final class ServerWatch {
       connectors.judged(result.look().slots());
       succeeded(begin, result.look(), events(result));
     } else if (reading instanceof Reading.Unknown<ServerSample> unknown) {
-      connectors.ask(); // Connect may be reachable while the database is not
+      connectors.ask(); // Still poll Kafka Connect, which may be reachable while the database is not.
       failed(begin, unknown);
     }
   }

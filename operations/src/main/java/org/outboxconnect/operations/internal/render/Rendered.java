@@ -24,7 +24,7 @@ public record Rendered(String name, Map<String, String> config) {
   }
 
   /**
-   * Refuses the names that a worker would reject. The connector's own name must also be unchanged
+   * Throws a usage error if a worker would reject the database name, the table or the topic prefix in the settings. The connector's own name must also be unchanged
    * by trimming, be usable in a URL, and be short enough for the topics that are named after it.
    */
   public void requireUsableNames() {

@@ -100,8 +100,7 @@ public final class ReplayCommand extends Subcommand {
   }
 
   /**
-   * Replays with the topic names of the connector, and refuses binary events that the relay cannot
-   * carry. Under CDC, the connector decides both.
+   * Runs the replay on PostgreSQL, where the relay can be a CDC connector. That connector's settings decide the topic names, and whether binary payloads can be published. This method therefore shows the connector's topic names in the plan, and refuses binary events that the relay cannot publish.
    */
   @Override
   protected ExitCode runOnPostgres(Context context) throws Exception {
@@ -214,7 +213,7 @@ public final class ReplayCommand extends Subcommand {
 
   /**
    * Prints the number of selected events for each topic, and returns their total. Refuses if no
-   * event matches, or if some of the given IDs do not.
+   * event matches, or if some of the IDs given with {@code --id} match no event.
    */
   private long show(Output output, Routing routing, Replays.Prepared prepared) {
     output.field("discarded", prepared.discarded());

@@ -21,17 +21,15 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
 /**
- * The requests of the commands to Kafka Connect, which {@link RestClient} sends. It parses the
- * responses, waits for a rebalance, and turns a failure into an error with a hint.
+ * The client through which the commands call Kafka Connect's REST API. {@link RestClient} sends the requests. This class parses the responses, waits for a rebalance, and turns a failure into an error with a hint.
  */
 public final class ConnectClient {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(100); // Connect's own is 90 s
+  private static final Duration TIMEOUT = Duration.ofSeconds(100); // exceeds Connect's 90 s timeout
   private static final int REBALANCE_RETRIES = 30;
 
   /**
-   * Matches the requests that get the short timeout. A worker answers these from memory, so one
-   * that takes longer is frozen.
+   * Matches the requests that get the short timeout. A worker answers these requests from memory, so a worker that exceeds the short timeout is frozen.
    */
   private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
 
@@ -149,7 +147,7 @@ public final class ConnectClient {
     }
   }
 
-  /** Whether a rebalance has prevented the request. Some resources report that with status 500. */
+  /** Whether a rebalance has prevented the request. Some REST endpoints report a rebalance with status 500 instead of 409. */
   private static boolean isRebalancing(Response response) {
     String message = response.body().path("message").asText();
     return response.status() == 409
@@ -158,7 +156,7 @@ public final class ConnectClient {
   }
 
   private HttpResponse<byte[]> exchange(String method, String path, @Nullable Object body) {
-    if (rest == null) { // an HttpClient starts a thread at once
+    if (rest == null) { // Create it on first use, because a new HttpClient starts a thread.
       String given = login;
       rest =
           new RestClient(

@@ -17,8 +17,7 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * Selects the monitor's diagnoses that make {@code status} and {@code doctor} exit with 1. Scripts
- * depend on this selection, so every other diagnosis is only advice; see {@link MonitorView}.
+ * Selects the monitor's diagnoses that make {@code status} and {@code doctor} exit with 1. Users' scripts depend on that exit code, so the selection must stay stable. The commands get the monitor's other diagnoses from {@link MonitorView}, and print them only as advice.
  */
 public final class Failing {
 

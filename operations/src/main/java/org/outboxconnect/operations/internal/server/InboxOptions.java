@@ -16,7 +16,7 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
 import picocli.CommandLine.Option;
 
-/** The mixin that describes how the inbox is pruned. */
+/** The command-line options that say how the inbox is pruned. Commands include them as a picocli mixin. */
 public final class InboxOptions {
 
   private static final Pattern SOURCE =

@@ -21,12 +21,11 @@ import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * What the monitor would report about the database now. {@code status} and {@code doctor} ask it,
- * so that they name the condition for which the monitor has raised an alert.
+ * What the monitor would report about the database now. The commands {@code status} and {@code doctor} use this class, so that an operator who has received an alert from the monitor finds the same condition in their output.
  */
 public final class MonitorView {
 
-  /** What the commands say about the rules that need a history. */
+  /** The text that the commands print about the monitor's rules that detect trends. The commands poll only once, so they lack the history that those rules need. */
   public static final String TRENDS =
       "Trends, such as a slot that is filling up: only the monitor has their history.";
 
@@ -61,7 +60,7 @@ public final class MonitorView {
     return new MonitorView(Checkup.of(access, captures, context.terminal().clock()));
   }
 
-  /** Chooses among several hosts as {@link PostgresDatabase} does. */
+  /** Makes a URL with several hosts prefer the primary, as {@link PostgresDatabase} does, unless the URL already sets {@code targetServerType}. */
   private static String preferringPrimary(String url) {
     boolean hasSeveralHosts = url.matches("jdbc:postgresql://[^/?]*,.*");
     return hasSeveralHosts && !url.contains("targetServerType=")
@@ -133,13 +132,12 @@ public final class MonitorView {
       case OUTBOX -> found.outbox() != null && found.outbox().sample().equals(outbox);
       case SLOT -> outbox.slots().contains(found.subject().name());
       case SERVER -> true;
-      case CONNECTOR, CONSUMER -> false; // the commands read connectors and inboxes themselves
+      case CONNECTOR, CONSUMER -> false; // The commands check connectors and inboxes themselves.
     };
   }
 
   /**
-   * Whether the command has named this condition, or its cause. If it has reported why an outbox
-   * delivers nothing, the effects of that would only distract.
+   * Whether the command's own findings already include this kind of finding, or its cause. A cause counts because, once the command has reported why an outbox delivers nothing, further findings about the effects would only distract.
    */
   private boolean isReported(FindingKind kind, OutboxSample outbox, Collection<Finding> reported) {
     for (Finding own : reported) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
-/** Reports the notices and warnings of one statement while it runs, which can take minutes. */
+/** Reports the notices and warnings of one statement while it is still running, because a statement can take minutes. */
 final class Notices {
 
   private final Statement statement;
@@ -47,7 +47,7 @@ final class Notices {
     try {
       reportNew();
     } catch (SQLException closed) {
-      // The statement has ended, and its own thread reports the result.
+      // Ignore the failure. The statement has ended, and the thread that executed it reports the result.
     }
   }
 

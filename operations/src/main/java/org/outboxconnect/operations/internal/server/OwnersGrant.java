@@ -5,9 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code SELECT} privilege that {@code install} gives the owner of a database for its dumps.
- * The owner keeps it only while that role is the only writer, because it covers the payloads of all
- * outboxes.
+ * The {@code SELECT} privilege that {@code install} gives the owner of a database on our tables, so that the owner can run {@code pg_dump}. The privilege exposes the payloads of all outboxes, so the owner keeps it only while no other role writes events.
  */
 public final class OwnersGrant {
 

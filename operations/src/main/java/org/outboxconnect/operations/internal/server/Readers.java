@@ -32,7 +32,7 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   /**
    * Selects those of the given connectors that may relay an outbox.
    *
-   * @param hasWorkerAddress whether a connector uses the database's address as workers know it
+   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect workers reach this database, which can differ from the address in {@code --url}
    */
   public static Readers of(
       Context context, Outbox outbox, List<Connector> all, Predicate<Connector> hasWorkerAddress) {
@@ -66,15 +66,14 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether the outbox is the default table in our own schema, and the database has no other
-   * installation. The polling connector looks there if its search path has no outbox.
+   * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database has no other installation. Installations are counted by their table {@code outbox_marks}. The polling connector looks in that schema if its search path has no outbox.
    */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
           && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_marks'");
     } catch (SQLException unknown) {
-      return false; // it stays unconfirmed, and the command's next query reports the failure
+      return false; // The connector stays unconfirmed. The command's next query reports the failure.
     }
   }
 

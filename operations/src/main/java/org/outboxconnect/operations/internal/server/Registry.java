@@ -27,8 +27,7 @@ public final class Registry {
       """;
 
   /**
-   * Reads the outboxes of a schema before V5, which keeps their slot and publication names in the
-   * comment of a generated function.
+   * Reads the outboxes of an installation whose schema version is below V5. Those versions have no registry, and keep the slot and publication names in the comment of a generated function.
    */
   private static final String BEFORE_V5 =
       """
@@ -46,7 +45,7 @@ public final class Registry {
 
   /**
    * Reconstructs the outboxes from the source of their generated write functions, if the registry
-   * is empty. Those functions check each shard's slot and publication, unless they keep every row.
+   * is empty. The source contains the names of each shard's slot and publication, because the functions check them. The exception is functions that leave every row in the table, as they do for a polling relay. They have no such check.
    */
   private static final String GENERATED =
       """
@@ -64,8 +63,7 @@ public final class Registry {
   private Registry() {}
 
   /**
-   * Returns the registered outboxes. {@link Outbox#hadSlot} detects every former slot only if the
-   * current role can read {@code outbox_marks}.
+   * Returns the registered outboxes. {@link Outbox#hadSlot} can miss a former slot if the current role cannot read the housekeeping table {@code outbox_marks}, because a row in that table is one of the signs that the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");

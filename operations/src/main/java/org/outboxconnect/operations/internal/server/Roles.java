@@ -9,7 +9,7 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 /**
  * The group roles of an installation, such as {@code outbox_writer_shop}.
  *
- * @param suffix empty for the roles that a whole server shares
+ * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles, such as {@code outbox_writer}, whose names do not belong to one installation of the server
  */
 public record Roles(String suffix) {
 
@@ -33,8 +33,7 @@ public record Roles(String suffix) {
       """;
 
   /**
-   * The template of a block that runs its first argument, or its second if a role already exists.
-   * Another installation can create the shared roles between the plan and its execution.
+   * The format string of a DO block. The block runs the SQL of the first argument. If that fails because a role already exists, it runs the SQL of the second argument instead. This is needed because another installation can create the shared roles after the command has planned its changes, but before it executes them.
    */
   private static final String UNLESS_TAKEN =
       """
@@ -155,8 +154,7 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Whether the installation still has the grants to these roles, but another owner, as after some
-   * restores.
+   * Whether the installation's tables belong to a role other than its owner role, although they still have their grants to these roles. Some restores from a dump leave that state.
    */
   public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
     return database.holds(
@@ -170,7 +168,7 @@ public record Roles(String suffix) {
         .formatted(name("owner"));
   }
 
-  /** Refuses if a role exists and the current one may not grant it. */
+  /** Refuses if the role for this purpose exists and the current user may not grant it. */
   public void requireAdmin(PostgresDatabase database, String purpose) throws SQLException {
     if (database.holds(
         "SELECT NOT %s FROM pg_roles WHERE rolname = ?".formatted(MAY_GRANT), name(purpose))) {

@@ -23,8 +23,7 @@ public final class StandbySlots {
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL
-   * 17 has added are read through JSON. The pg_failover_slots extension has its own list of standby slots, and can be configured to wait for only some of them. Its list counts only if the extension waits for all entries.
+   * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL 17 has added are read through JSON, so that the query also runs on older servers. The pg_failover_slots extension has its own list of standby slots, and can be configured to wait for only some of them. Its list counts only if the extension waits for all entries.
    */
   private static final String ENTRIES =
       """
@@ -152,8 +151,7 @@ public final class StandbySlots {
   }
 
   /**
-   * Whether a copy that looks stale now has followed or advanced while it was watched. A stale slot
-   * never moves, whereas a healthy copy under load may never be seen level with the original.
+   * Whether a standby's copy of the slot is healthy although its last reading looks stale. That is the case if the copy was level with the primary's slot at the first reading, or has advanced since. Advancing is enough, because a stale slot never moves, whereas a healthy copy under load may never be seen level with the primary's slot.
    */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
@@ -198,8 +196,7 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // Treat the copy's state as unknown if nothing reads our slot. Such a slot stands still, just
-    // as a stale one on the standby does.
+    // Treat the copy's state as unknown if nothing reads the outbox's slot. That slot then stands still, so a stale slot on the standby, which also stands still, can look like a copy that keeps up.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

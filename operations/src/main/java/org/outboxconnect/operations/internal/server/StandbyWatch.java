@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Reports a commit of this command that waits for a synchronous standby. PostgreSQL lets such a
+ * Warns the user when a commit of the running command is waiting for a synchronous standby. PostgreSQL lets such a
  * commit wait without a limit, and sends the client no message.
  */
 public final class StandbyWatch implements AutoCloseable {
@@ -40,7 +40,7 @@ public final class StandbyWatch implements AutoCloseable {
   private final Consumer<String> warnings;
   private String previousCommits = "";
 
-  /** Starts to watch. It connects only while a command takes more than a few seconds. */
+  /** Starts to watch. The first check runs after two seconds, so a command that ends sooner opens no extra connection. */
   public StandbyWatch(PostgresDatabase database, Consumer<String> warnings) {
     this.database = database;
     this.warnings = warnings;
@@ -54,8 +54,7 @@ public final class StandbyWatch implements AutoCloseable {
     try {
       wait = read();
     } catch (SQLException unreadable) {
-      // Ignore the failure. The command itself reports an unreachable server, and the role may have
-      // a connection limit.
+      // Ignore the failure. If the server is unreachable, the command itself reports that. The role's connection limit may also have refused only this extra connection.
       return;
     }
     if (wait.standbys.isEmpty()) {

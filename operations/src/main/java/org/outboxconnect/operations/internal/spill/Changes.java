@@ -36,9 +36,7 @@ final class Changes {
   private static final long UNREGISTERED = 0;
 
   /**
-   * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of one.
-   * The name matters because the connector knows a registered outbox by its name, which another
-   * table may have by now.
+   * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of a registered outbox. The name is checked in addition to the OID because the connector recognizes an outbox by name. The name that the WAL records for a table may since have passed to another table.
    */
   private static final String OF_TABLE =
       """
@@ -50,7 +48,7 @@ final class Changes {
 
   /**
    * Returns the OID of the outbox that a message prefix names, 0 if it is not registered, or -1 if
-   * this slot's connector drops such messages. Every slot sees every message.
+   * this slot's connector drops such messages. The last case exists because every slot receives all logical decoding messages of the database, including those that are not meant for its connector.
    */
   private static final String OF_PREFIX =
       """
@@ -64,9 +62,9 @@ final class Changes {
    * A message to store.
    *
    * @param outbox the OID of its registered table, or 0
-   * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and a logical decoding message
+   * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and for a logical decoding message
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
+  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record Change(long outbox, String id, boolean isEvent, byte[] relation, byte[] message) {}
 
   @SuppressWarnings("ArrayRecordComponent")
@@ -161,8 +159,7 @@ final class Changes {
   }
 
   /**
-   * Extracts the event ID from a logical decoding message. Recovery needs it to see that the
-   * event's safety copy is redundant.
+   * Extracts the event ID from a logical decoding message. The recovery of a lost slot uses the ID to see that the event has been spilled, so that its safety copy need not be restored.
    */
   private static String idOf(PgOutput.Emitted emitted) {
     ByteBuffer content = emitted.content();

@@ -16,7 +16,7 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Stores and deletes the safety copies of a slot's events. An outbox schema before V21 has none.
+ * Stores and deletes the safety copies of a slot's events. Versions of the outbox schema before V21 do not support safety copies.
  */
 final class Copies {
 
@@ -73,7 +73,7 @@ final class Copies {
   /**
    * Stores a safety copy of each event that has committed before an LSN and has no copy yet.
    *
-   * @param budget the bytes of WAL that it may write
+   * @param budget the bytes of WAL that storing the copies may write
    * @return false if the budget was not enough
    */
   boolean store(SlotReader reader, long end, long budget)
@@ -151,7 +151,7 @@ final class Copies {
     return Json.MAPPER.writeValueAsBytes(row);
   }
 
-  /** Deletes the copies of events that have left the slot, as far as this much WAL allows. */
+  /** Deletes the copies of events that have left the slot, and stops before the deletions would write more than {@code budget} bytes of WAL. */
   void deletePassed(long budget) throws SQLException {
     long batchBytes = (long) DELETED_PER_CALL * WAL_PER_DELETION;
     long deleted = areSupported ? DELETED_PER_CALL : 0;

@@ -17,9 +17,7 @@ final class Replication {
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   /**
-   * Commits a transaction that changes nothing but waits for the synchronous standbys. It emits a
-   * message and rolls that back, because a commit waits only if its transaction has written WAL. No
-   * reader sees the message.
+   * Commits a transaction that changes nothing but waits for the synchronous standbys. A commit waits only if its transaction has written WAL, so the transaction emits a logical decoding message. It then rolls back to a savepoint, so that no reader of a slot sees the message.
    */
   private static final String EMPTY_COMMIT =
       """
@@ -29,8 +27,7 @@ final class Replication {
       """;
 
   /**
-   * Thrown if a standby does not receive the WAL. The slot must then not move, because a failover
-   * would lose the events that it has passed.
+   * Thrown if a standby does not receive the WAL. The slot must then not advance. The standby lacks the rows in which the spill has stored the events, so a failover would lose the events that the slot has passed.
    */
   static final class StandbyDown extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -16,7 +16,7 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Protects the events of one stalled slot from being lost, either by moving them into a table or by storing safety copies of them. <p>Storing events writes WAL, which the slot retains too. That uses up the slot's headroom, which is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. Each pass over the slot therefore has a WAL budget. It is followed by another pass, which moves the slot past the WAL that the previous pass has written.
+ * Protects the events of one stalled slot from being lost, either by moving them into a table or by storing safety copies of them. <p>Storing events writes WAL, which the slot retains too. That uses up the slot's headroom, which is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. Each pass over the slot therefore has a WAL budget. A pass is followed by another pass, which moves the slot past the WAL that the previous pass has written.
  */
 final class Rescue implements AutoCloseable {
 
@@ -32,8 +32,7 @@ final class Rescue implements AutoCloseable {
   private static final int OPEN_TRANSACTION_POLLS = 20;
 
   /**
-   * Lists the open transactions and snapshots of other sessions, and the prepared transactions. A
-   * transaction with an older snapshot does not see that it has to store copies.
+   * Lists the open transactions and snapshots of other sessions, and the prepared transactions. Snapshots are included because a transaction whose snapshot predates the request to store safety copies does not see that request.
    */
   private static final String TRANSACTIONS_AND_SNAPSHOTS =
       """
@@ -79,7 +78,7 @@ final class Rescue implements AutoCloseable {
   /**
    * Waits until the standbys have everything that is committed.
    *
-   * @throws Replication.StandbyDown if the slot could not be moved now
+   * @throws Replication.StandbyDown if a standby does not catch up, in which case the slot must not be advanced
    */
   void requireStandbys() throws SQLException, InterruptedException {
     slot.flush();
@@ -89,7 +88,7 @@ final class Rescue implements AutoCloseable {
   /**
    * Moves the events out of the slot, and releases their WAL.
    *
-   * @return false if it has stopped, because the headroom is too small
+   * @return false if it has stopped before the end of the slot, because the headroom is too small
    * @throws Replication.StandbyDown if the slot cannot be moved any further
    */
   boolean move() throws SQLException, IOException, InterruptedException {
@@ -137,7 +136,7 @@ final class Rescue implements AutoCloseable {
   /**
    * Stores safety copies of the events, and leaves the slot and its connector alone.
    *
-   * @return false if it has stopped, because the headroom is too small
+   * @return false if it has stopped before the end of the slot, because the headroom is too small
    */
   boolean copy(Replication.StandbyDown cause)
       throws SQLException, IOException, InterruptedException {

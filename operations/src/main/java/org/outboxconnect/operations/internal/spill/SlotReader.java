@@ -70,7 +70,7 @@ final class SlotReader implements AutoCloseable {
     try {
       stream.forceUpdateStatus();
     } catch (SQLException ignored) {
-      // The next read reports the cause.
+      // Ignore the failure here. The next read from the stream reports its cause.
     }
   }
 
@@ -79,8 +79,7 @@ final class SlotReader implements AutoCloseable {
   }
 
   /**
-   * Returns the LSN to which the slot may be moved once all transactions before the latest one are
-   * stored.
+   * Returns the LSN to which the slot may be advanced, provided that the caller has stored every transaction before the one that {@link #next} returned last.
    */
   long reached() {
     return reached;
@@ -138,7 +137,7 @@ final class SlotReader implements AutoCloseable {
   void finishAt(long lsn) throws SQLException, InterruptedException {
     long since = System.nanoTime();
     while (slot.confirmedLsn() < lsn) {
-      // Discard the pending messages, or else the server cannot finish a large transaction.
+      // Read and discard the pending messages. If nobody reads them, the server cannot finish sending a large transaction.
       while (stream.readPending() != null) {}
       pause(since, "the server has not moved the slot");
     }

@@ -68,7 +68,7 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    // Check two_phase here, because outbox_spill_obstacle does not before schema V21.
+    // Check two_phase here, because the SQL function outbox_spill_obstacle checks it only from schema version V21 on.
     return database.holds("SELECT two_phase" + OWN, name)
         ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
         : database.text("SELECT outbox_spill_obstacle(?::text)", name);
@@ -112,8 +112,7 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot's reader is up to date or is reducing its lag. Returns false if that lag is
-   * about to invalidate the slot. The slot advances in steps, and its lag grows between them. The method therefore compares only lags that it has measured just after a step.
+   * Whether the slot's reader is up to date or is reducing its lag. The lag is the amount of WAL that the reader has not confirmed yet. Returns false if that lag is about to invalidate the slot. The slot advances in steps, one for each confirmation, and its lag grows between them. The method therefore compares only lags that it has measured just after a step.
    *
    * @param threshold the lag in bytes that needs no spill. It is negative if the command has no threshold. In that case, a connector that is sending spilled events also counts as catching up, although the slot stands still
    */
@@ -156,8 +155,7 @@ final class StalledSlot {
 
   /**
    * Whether the slot retains three quarters of its WAL limit, and its lag accounts for at least
-   * half of that WAL. If an open transaction retains most of the WAL, taking the slot would release
-   * little.
+   * half of that WAL. The second condition excludes a slot whose WAL is mostly retained for an open transaction, because taking that slot from its connector would release little.
    */
   private boolean isUrgent() throws SQLException {
     long limit = limit(database);
@@ -189,8 +187,7 @@ final class StalledSlot {
     long deadline = System.nanoTime() + TAKEOVER.toNanos();
     while (true) {
       try {
-        // Advance the slot to its confirmed position first. Otherwise the server decodes confirmed
-        // transactions again, and writes large ones to its disk.
+        // Advance the slot to its confirmed position before streaming. Without this step, the server would decode confirmed transactions again, and write large ones to its disk.
         Queries.run(replication, ADVANCE, name);
         return stream(replication, name, mayStream);
       } catch (SQLException e) {
@@ -234,13 +231,12 @@ final class StalledSlot {
         .withSlotOption("publication_names", publication)
         .withSlotOption("messages", true)
         .withStatusInterval(24, TimeUnit.HOURS)
-        .withAutomaticFlush(false) // otherwise the driver confirms what is not stored yet
+        .withAutomaticFlush(false) // Automatic flushing would confirm events that are not stored yet.
         .start();
   }
 
   /**
-   * Terminates the process that has the slot, if it is a WAL sender. Any other process is a
-   * recovery or a connector's check, and ends by itself.
+   * Terminates the process that has the slot, if it is a WAL sender. Any other process that has the slot is running a slot recovery or a connector's check of the slot, and releases the slot by itself.
    */
   private void endReader() throws SQLException {
     try {
@@ -277,20 +273,19 @@ final class StalledSlot {
   }
 
   /**
-   * Makes PostgreSQL log its running transactions. Creating a slot does that before it waits for
-   * anything, and needs no privilege but REPLICATION.
+   * Makes PostgreSQL log its running transactions, by creating a temporary slot and dropping it again. PostgreSQL writes that record before the creation waits for anything, and the creation needs no privilege but REPLICATION.
    */
   private void createAndDropSlot() {
     try {
       database.executeScript(
           "SELECT set_config('lock_timeout', '200ms', true); SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot(('outbox_spill_' || pg_backend_pid())::name, 'pgoutput', true)");
     } catch (SQLException ignored) {
-      // A transaction is open, or no slot is free. The server logs its running transactions every
+      // The creation has timed out while waiting for an open transaction, or no slot is free. Ignore that, because the server logs its running transactions every
       // 15 seconds anyway.
     }
   }
 
-  /** Flushes the WAL, including earlier asynchronous commits, by committing a write. */
+  /** Flushes the WAL, including earlier asynchronous commits, by committing a write. The write is the record that a spill has checked the slot. */
   void flush() throws SQLException {
     firstSpilled(true);
   }
@@ -301,13 +296,13 @@ final class StalledSlot {
    */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {
-      Thread.sleep(POLL_MILLIS / 10); // our WAL sender is exiting, or the connector is back
+      Thread.sleep(POLL_MILLIS / 10); // The slot is active because the spill's WAL sender is still exiting, or because the connector has reconnected.
     }
     try {
       database.execute(ADVANCE, name);
     } catch (SQLException e) {
       if (!isTakenByConnector(e)) {
-        // Rethrow unless the connector has taken the slot, in which case it makes that pass itself.
+        // Rethrow unless the connector has taken the slot, in which case the connector's own reading makes the second pass over the WAL.
         throw e;
       }
     }

@@ -16,15 +16,14 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 /**
  * Turns the messages of pgoutput into committed transactions.
  *
- * <p>With protocol version 1, the server writes a large transaction to its own disk until the
+ * <p>With version 1 of the pgoutput protocol, the server writes a large transaction to its own disk until the
  * commit, even if it has no event. With version 2, it streams such a transaction in blocks before
  * the outcome is known, and each change names its subtransaction. This class reads version 2, and buffers the streamed changes until their transaction commits or rolls back. It converts them to the form of version 1, because that is what the connectors read.
  */
 final class Transactions implements AutoCloseable {
 
   /**
-   * Selects the given transaction IDs that were rolled back. {@code pg_xact_status} takes the
-   * 64-bit form of an ID, which is the one nearest to the newest ID.
+   * Selects the given transaction IDs that were rolled back. The given IDs have 32 bits, but {@code pg_xact_status} takes 64-bit IDs. The query therefore converts each ID to the 64-bit value that has the same low 32 bits and is nearest to the server's newest transaction ID.
    */
   private static final String ROLLED_BACK =
       """
@@ -122,7 +121,7 @@ final class Transactions implements AutoCloseable {
         long endLsn = fields.getLong();
         return commit(new Identity(id, fields.getLong() + PgOutput.POSTGRES_EPOCH_MICROS, endLsn));
       }
-      case 'O' -> {} // an origin message has no transaction ID, even in a streamed block
+      case 'O' -> {} // Skip an origin message. The default branch cannot read it, because it has no transaction ID, even in a streamed block.
       default -> {
         if (streaming == null) {
           return readWhole(message, lsn);
@@ -147,7 +146,7 @@ final class Transactions implements AutoCloseable {
       return commit(new Identity(id, current.commitMicros(), commit.endLsn()));
     } else if (current != null) {
       keep(current.transactionId(), current.transactionId(), parsed, message, lsn);
-    } else { // a message that is not transactional counts as a transaction without an ID
+    } else { // A non-transactional message is treated as a transaction of its own, with the ID 0.
       keep(0, 0, parsed, message, lsn);
       return commit(new Identity(0, 0, lsn));
     }

@@ -12,8 +12,7 @@ import org.outboxconnect.operations.internal.spill.Transactions.Identity;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Moves the events of a slot to {@code outbox_held}, in one pass. Each chunk of whole transactions
- * is committed, and has reached the standbys, before the slot moves past it.
+ * Moves the events of a slot to {@code outbox_held}, in one pass. The events are stored in chunks, each of which consists of whole transactions. The slot advances past a chunk only after the chunk is committed and has reached the standbys.
  */
 final class Transfer {
 
@@ -61,8 +60,8 @@ final class Transfer {
   /**
    * Moves what has committed before an LSN, or as much as fits in the budget.
    *
-   * @param budget the bytes of WAL that it may write
-   * @return 0 if it has moved everything, otherwise the WAL that the next step needs
+   * @param budget the bytes of WAL that storing the events may write
+   * @return 0 if it has moved everything. If the budget was too small, the bytes of WAL that storing the next chunk or transaction would write
    */
   long run(long end, long budget, Progress progress)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -75,8 +74,7 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Commit the chunk only after reading past the last spilled transaction. Until then it is
-          // unknown whether the chunk was spilled before.
+          // Commit the chunk only after reading past spilledBefore. If the slot sends that transaction again, an earlier pass has already stored everything up to it, and add() discards the chunk. Until then it is unknown whether that will happen.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

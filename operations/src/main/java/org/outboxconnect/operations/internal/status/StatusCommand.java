@@ -49,8 +49,7 @@ public final class StatusCommand extends Subcommand {
       """;
 
   /**
-   * Tells whether this role may ask since when writers store safety copies. A schema before V21 has
-   * neither copies nor that function.
+   * Tells whether this role may call {@code outbox_copies_since}, which returns the time since which writers have been storing safety copies. Schema versions before V21 have neither copies nor that function.
    */
   private static final String MAY_SEE_COPIES =
       "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";
@@ -102,7 +101,7 @@ public final class StatusCommand extends Subcommand {
         context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
   }
 
-  /** Prints what doctor would give as the cause of a refused query, such as a missing index. */
+  /** After the database has refused a status query, prints the errors that {@code outboxctl doctor} would report. They can show the cause, such as a missing index. */
   private static void warnOfCauses(Context context, StoreAdmin store, StoreAdminException failure) {
     try {
       Stream.concat(store.check().stream(), store.inspect().stream())
@@ -173,7 +172,7 @@ public final class StatusCommand extends Subcommand {
     return code;
   }
 
-  /** Polls a database without a registry. If a table's slot is unknown, Connect may know it. */
+  /** Runs the monitor's checks on a database that has no registry, and so may use the one-table setup. If the slot of an outbox table is unknown, it repeats the checks with the connectors from Kafka Connect, whose settings may name that slot. */
   private MonitorView pollForOneTable(Context context) {
     MonitorView monitor = poll(context, List.of());
     if (!monitor.tablesWithoutSlot().isEmpty() && context.hasConnect()) {

@@ -24,7 +24,7 @@ final class StatusReport {
 
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
-  /** The schema that the commands in further hints must name; null if they need none. */
+  /** The schema of the installation that is being reported. The hints of findings that are added while it is set name this schema in the commands that they suggest. It is null if those commands need no schema. */
   @Nullable String schema;
 
   private final List<Note> findings = new ArrayList<>();
@@ -122,7 +122,7 @@ final class StatusReport {
       String name = all.get(i).name();
       OutboxAdmin.Status status = states.get(i);
       OutboxAdmin.Relay relay = status.relay();
-      // The migrations always create table outbox, also where only other outboxes are used.
+      // An outbox without a relay is a spare if another outbox has a relay. This is normal, because the migrations always create the table outbox, even where only other outboxes are used.
       boolean isSpare =
           !relay.isSetUp() && states.stream().anyMatch(other -> other.relay().isSetUp());
       outboxes.add(
@@ -182,7 +182,7 @@ final class StatusReport {
     advice.add(finding);
   }
 
-  /** Whether an outbox is relayed through a slot, to which the rules about trends apply. */
+  /** Whether any outbox is relayed through a slot. If so, the report says that it has not checked trends, such as a slot that is filling up. */
   private boolean hasSlots() {
     return outboxes.stream().anyMatch(row -> List.of("cdc", "one_table").contains(row.relay()));
   }

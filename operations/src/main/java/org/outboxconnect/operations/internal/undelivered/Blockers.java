@@ -17,7 +17,7 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
  */
 final class Blockers {
 
-  /** One line of the grouped list. */
+  /** One line of the summary that counts the parked and waiting events by the reason, topic and aggregate type of the event that blocks them. */
   record Group(
       String outbox,
       String reason,
@@ -67,8 +67,7 @@ final class Blockers {
   }
 
   /**
-   * Returns the event that blocks this one; call it for all events in order. It returns the event
-   * itself if that is parked or waits for its topic, and null if it waits only for the relay.
+   * Returns the event that blocks the given event. Call this method for all events in order, because it remembers the earlier ones. It returns the given event itself if that event is parked or waits for its topic, and null if it waits only for the relay.
    */
   @Nullable Pending next(Pending event) {
     if (event.state() == State.HOLDS_TOPIC) {

@@ -9,7 +9,7 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
-/** The mixin that selects parked events by the columns of {@code parked list --group}. */
+/** The command-line options that select parked events by reason, topic and aggregate type, which are columns of {@code parked list --group}. */
 final class CauseFilter {
 
   @Option(

@@ -176,9 +176,7 @@ final class Corrections {
   }
 
   /**
-   * Returns the corrected headers. For a payload that is not JSON, they keep the marker of its
-   * format. Unless the correction sets them, they also keep its content type and the entry that
-   * says whether a record's timestamp is only the time of its send.
+   * Returns the corrected headers. If the payload is not JSON, the result keeps the header that marks the payload's format. It then also keeps two more of the original headers, unless the correction sets them: the content type, and {@link Envelope#SENT_AT}, which says whether a Kafka record's timestamp is only the time at which the application sent it.
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {

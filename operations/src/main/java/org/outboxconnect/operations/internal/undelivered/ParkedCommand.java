@@ -103,7 +103,7 @@ public final class ParkedCommand {
       if (recorded == null
           && type != null
           && type.startsWith(Envelope.TYPE_PREFIX)
-          && type.length() < Limits.AGGREGATE_TYPE_LENGTH) { // at the limit, it may be truncated
+          && type.length() < Limits.AGGREGATE_TYPE_LENGTH) { // A type of the maximum length may hold a truncated topic name.
         return type.substring(Envelope.TYPE_PREFIX.length());
       }
       return recorded;
@@ -206,7 +206,7 @@ public final class ParkedCommand {
     @Override
     void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
       if (!corrections.isEmpty()) {
-        // Try all corrections now, so that a refusal comes before anything has changed.
+        // Compute all corrections without storing them, so that an invalid correction is refused before anything has changed.
         ids.forEach(id -> corrected(events, id));
         plan.step(
             "Correct %d parked event(s)".formatted(ids.size()),

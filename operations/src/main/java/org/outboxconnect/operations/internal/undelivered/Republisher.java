@@ -34,8 +34,7 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
       """;
 
   /**
-   * Writes an event again, with its corrections. If the event has a retained row, it replaces that
-   * row and uses its values, which include those that were too large for the record.
+   * Writes an event again, with its corrections. If the event still has a retained row in the outbox, this method replaces that row and takes the event's values from it. The row also has the values that were too large for the record in the quarantine topic.
    */
   void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
@@ -115,7 +114,7 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
     if (entry.field("headers.length") == null) {
-      // Missing headers were NULL in this case; they were not omitted for being too large.
+      // The quarantine record has headers.length only if the event's headers were omitted for being too large. Without that field, missing headers mean that the column was NULL, so use an empty object.
       event.putIfAbsent("headers", "{}");
     }
     return event;

@@ -91,8 +91,7 @@ final class SameCause {
                 .add(inputs(event.reason(), event));
           }
         });
-    // Only record-size has a limit of its own. The other size reasons are names for the same limit,
-    // which is the topic's.
+    // Check whether the selected events violate different limits, which one --max-bytes cannot describe. The reason record-size refers to the setting payload.max.bytes. All other size reasons refer to the topic's max.message.bytes.
     boolean mixesLimits = faults.containsKey("record-size") && faults.size() > 1;
     if (maxBytes != null
         && (mixesLimits || faults.values().stream().flatMap(Set::stream).distinct().count() > 1)) {
@@ -190,8 +189,7 @@ final class SameCause {
   }
 
   /**
-   * Whether the event is small enough not to violate a size limit. Only the value is measured, so
-   * an event near the limit is left to the relay.
+   * Whether the event is small enough not to violate a size limit. Only the value is measured, so an event that exceeds the limit only with its key and headers counts as fitting. Such an event is not selected, and is left to the relay.
    */
   private boolean fits(String reason, Pending event) {
     if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {

@@ -9,7 +9,7 @@ import org.outboxconnect.operations.internal.cli.Plan;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The mixin that selects what to retry or discard. */
+/** The command-line arguments that select what to retry or discard: either IDs or {@code --all}. */
 final class Selection {
 
   @Parameters(paramLabel = "ID", arity = "0..*", description = "IDs from the list.")
@@ -43,7 +43,7 @@ final class Selection {
   }
 
   /**
-   * Warns about IDs that are not pending. That is not an error, because an earlier run may have
+   * Warns about each given ID that is not among the {@code found} ones, and so is not in the expected state, such as parked. That is not an error, because an earlier run may have
    * resolved them.
    */
   void warnOfMissing(Collection<String> found, String state, Plan plan) {

@@ -67,7 +67,7 @@ final class Format {
   }
 
   /**
-   * Formats a piece of evidence in the unit that its name ends with, such as {@code confirmed lag
+   * Formats one of the named numbers that support a slot's verdict. The end of its name gives the unit, so that the result is, for example, {@code confirmed lag
    * 1.2 GiB}.
    */
   static String evidence(Evidence evidence) {

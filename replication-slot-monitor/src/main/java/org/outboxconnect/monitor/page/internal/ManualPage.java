@@ -5,8 +5,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Markdown file bundled in the jar. Both {@code docs/a/b.md} and {@code a/b.md} of the repository
- * are served at {@code /docs/a/b.md}.
+ * A Markdown file bundled in the jar. The URL {@code /docs/a/b.md} serves the repository's file {@code docs/a/b.md} or, if that is not bundled, its file {@code a/b.md}.
  *
  * @param file its path in the repository
  */

@@ -46,7 +46,7 @@ public final class Overview {
     return Html.render(JtestatusGenerated::render, this);
   }
 
-  /** The level of the headline and the tab icon. */
+  /** Returns the overall severity, which the page's headline and the icon of its browser tab show. */
   Level level() {
     Level floor = outboxes.isEmpty() && slots.isEmpty() ? Level.INFO : Level.OK;
     return Stream.of(

@@ -39,7 +39,7 @@ record Trend(List<Point> points, @Nullable Double limit) {
     }
     List<Point> points =
         IntStream.rangeClosed(0, last)
-            .filter(i -> (last - i) % (last / MAX_POINTS + 1) == 0) // always keeps the newest
+            .filter(i -> (last - i) % (last / MAX_POINTS + 1) == 0) // Thins out the points, but always keeps the newest.
             .mapToObj(i -> point(known.get(i), known.get(last)))
             .toList();
     return new Trend(points, limit(slot, points.get(points.size() - 1).bytes()));
