@@ -12,11 +12,11 @@ import org.outboxconnect.schema.internal.SchemaHistory;
 import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
-/** Finds the installations in the catalog, which every role may read. */
+/** Finds the installations of the outbox or the inbox, and their versions. It reads only PostgreSQL's catalog, which every role may read. */
 final class InstalledVersions {
 
   /**
-   * Finds the version that each installation states. It reads the function's source, because
+   * Finds the version that each installation states in its function {@code outbox_installed_version} or {@code inbox_installed_version}. It reads the function's source, because
    * calling the function would need privileges.
    */
   private static final String STATED =
@@ -41,8 +41,7 @@ final class InstalledVersions {
   private InstalledVersions() {}
 
   /**
-   * Returns the installed version of each schema, those on the search path first. A version of a
-   * later release counts as our latest.
+   * Returns the installed version of each schema, those on the search path first. A version that is newer than this release knows is reported as the latest known version.
    */
   static Map<String, Integer> read(Connection connection, SchemaPart part) throws SQLException {
     List<String> names =

@@ -6,7 +6,7 @@ import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
  * The functions of an installation whose tables have all been dropped, as by Liquibase's {@code
- * drop-first}. They do not count as an installation, and a first installation removes them.
+ * drop-first}. They do not count as an installation, and they are removed when the schema is installed again from scratch.
  */
 final class Leftovers {
 

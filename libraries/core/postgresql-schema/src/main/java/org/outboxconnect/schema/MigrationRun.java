@@ -83,8 +83,7 @@ final class MigrationRun {
   }
 
   /**
-   * Applies and commits the next missing transaction, if any. It reads the version each time,
-   * because another instance may have applied the next migration.
+   * Applies and commits the next missing transaction, if any. It reads the installed version each time, because another instance of the application may have applied the next migration meanwhile.
    */
   private Result attempt(int reached, boolean isRetry) throws SQLException {
     execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
@@ -160,8 +159,7 @@ final class MigrationRun {
   }
 
   /**
-   * Adds a hint to a known warning. The released migrations give these hints without the function's
-   * schema.
+   * Adds a hint to a known warning. The released migrations give similar hints themselves, but do not qualify the function to call with its schema. The added hint does.
    */
   private String withHint(String warning) throws SQLException {
     String home = quote(searchPath().get(0));
@@ -175,7 +173,7 @@ final class MigrationRun {
   }
 
   private static SQLException explain(SQLException cause, String failed) {
-    // The server's context repeats the whole source that was running. The cause keeps it.
+    // Remove the "Where:" part of the server's message, because it repeats the whole source that was running. The full message remains available in the cause.
     String message = String.valueOf(cause.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
     return isLockFailure(cause)
         ? new SQLException(failed + LOCKED, LOCK_NOT_AVAILABLE, cause)
@@ -195,7 +193,7 @@ final class MigrationRun {
 
   private @Nullable SQLWarning execute(String sql) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      statement.setEscapeProcessing(false); // braces in the scripts are JSON
+      statement.setEscapeProcessing(false); // braces in the scripts are JSON, not JDBC escapes
       statement.execute(sql);
       return statement.getWarnings();
     }

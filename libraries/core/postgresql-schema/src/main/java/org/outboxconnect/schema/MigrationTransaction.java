@@ -16,9 +16,7 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /**
    * Limits how long a migration can block writers. It first locks all tables in a mode that lets
-   * writers pass. That waits out VACUUM, and makes autovacuum yield, before the migration blocks
-   * the writers of any table. Writers queue behind the migration's own lock requests, so those get
-   * a short timeout.
+   * writers pass. Taking these locks waits for a running VACUUM to end, and makes autovacuum yield, before the migration blocks the writers of any table. The block then sets a short lock timeout for the migration itself, because writers queue behind the migration's requests for stronger locks.
    */
   private static final String LIMIT_LOCK_WAITS =
       """

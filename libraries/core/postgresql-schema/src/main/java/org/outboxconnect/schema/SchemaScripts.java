@@ -35,7 +35,7 @@ public enum SchemaScripts {
 
   private final String folder;
 
-  @SuppressWarnings("ImmutableEnumChecker") // made by List.copyOf
+  @SuppressWarnings("ImmutableEnumChecker") // List.copyOf makes the list immutable
   private final List<String> fileNames;
 
   SchemaScripts(String folder, List<String> fileNames) {

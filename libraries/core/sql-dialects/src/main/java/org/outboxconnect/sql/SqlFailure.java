@@ -38,7 +38,7 @@ public enum SqlFailure {
     this.sqlState = sqlState;
   }
 
-  /** The SQLSTATE of the exceptions that this library throws for it, on every database. */
+  /** The SQLSTATE of the exceptions that this library throws for this kind of failure, on every database. */
   public String sqlState() {
     return sqlState;
   }

@@ -11,8 +11,7 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Creates or upgrades the tables on a database that has an {@link SqlDialect}. If they are current,
- * it needs only SELECT. Several instances may call it at once, and a call that fails or is
+ * Creates or upgrades the tables on a database that has an {@link SqlDialect}. If the tables are up to date, it needs only the SELECT privilege. Several instances of an application may call it at once, and a call that fails or is
  * interrupted is resumed by the next.
  */
 public final class SqlMigrator {

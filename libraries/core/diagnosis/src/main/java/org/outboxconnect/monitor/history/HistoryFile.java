@@ -17,8 +17,7 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 
 /**
- * Stores one server's history in a small file, so that a monitor restart does not lose a day of
- * load data. The file is rewritten in full and replaced atomically. A file that is corrupt or has
+ * Stores one server's history in a small file, so that a monitor restart does not lose the record of how much WAL the server wrote during the last day. The file is rewritten in full and replaced atomically. A file that is corrupt or has
  * another version is ignored with a warning, and the history starts empty.
  */
 public final class HistoryFile {
@@ -38,7 +37,7 @@ public final class HistoryFile {
   /**
    * Replaces the file; does nothing before the first poll.
    *
-   * @throws IOException if it can't be written; the old one is still there
+   * @throws IOException if the new file cannot be written; the old file is then left in place
    */
   public void save(ServerHistory history) throws IOException {
     Optional<SavedHistory> saved = history.saved();
@@ -48,7 +47,7 @@ public final class HistoryFile {
         Files.write(next, encoded(saved.get()));
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       } finally {
-        Files.deleteIfExists(next); // a full disk leaves a partial file
+        Files.deleteIfExists(next); // Removes the partial file that a full disk leaves.
       }
     }
   }

@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 import org.outboxconnect.monitor.sample.Lsn;
 
 /**
- * The server's end of WAL at each full minute of the last 24 hours: 1,440 intervals, 11 kB. Minutes
+ * Records the server's end of WAL at each full minute of the last 24 hours. These 1,440 intervals take 11 kB of memory. Minutes
  * without a poll, while the monitor was down, are interpolated linearly.
  */
 final class MinutePositions {
@@ -53,7 +53,7 @@ final class MinutePositions {
     size = Math.min(size + 1, MARKS);
   }
 
-  /** WAL bytes of each full minute known, oldest first. */
+  /** Returns the bytes of WAL that were written in each recorded minute, oldest first. */
   long[] deltas() {
     long[] deltas = new long[Math.max(0, size - 1)];
     Arrays.setAll(deltas, index -> at(first() + index + 1) - at(first() + index));
@@ -77,7 +77,7 @@ final class MinutePositions {
         : Optional.of(Instant.ofEpochMilli(first() * MINUTE_MILLIS));
   }
 
-  /** Positions at the full minutes known, oldest first. */
+  /** Returns the end of WAL at each recorded full minute, oldest first. */
   long[] positions() {
     long[] positions = new long[size];
     Arrays.setAll(positions, index -> at(first() + index));

@@ -21,12 +21,12 @@ import org.outboxconnect.monitor.sample.SlotSample;
 public final class ServerHistory implements LagSource {
 
   /**
-   * A lag below this counts as fully confirmed. An idle consumer's confirmed position stays
+   * A consumer that lags by less than this many bytes counts as having confirmed all WAL. An idle consumer's confirmed position stays
    * slightly behind the end of WAL: 56 to 408 bytes were measured.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
-  /** If the clock is set back by less than this, the history waits for it to catch up. */
+  /** If the monitor's clock is set back by less than this, the history waits for the clock to catch up. If the clock is set back by more, the history is dropped. */
   private static final Duration CLOCK_STEP = Duration.ofMinutes(5);
 
   private RecentPositions recent = new RecentPositions();
@@ -79,7 +79,7 @@ public final class ServerHistory implements LagSource {
     }
     if (sample.takenAt().isBefore(lastLook.minus(CLOCK_STEP))) {
       events.put(Event.HISTORY_DROPPED, "the monitor's clock was set back");
-      roleChanged = null; // the earlier time is no longer comparable
+      roleChanged = null; // A time from before the clock change is not comparable.
     }
     return events;
   }
@@ -176,8 +176,7 @@ public final class ServerHistory implements LagSource {
    * {@inheritDoc}
    *
    * <p>The lag is the age of the latest poll at which the server was at or before the confirmed
-   * position, so it does not grow on an idle server. A position older than all polls gets the age
-   * of the oldest known minute, which is a lower bound.
+   * position, so it does not grow on an idle server. If the confirmed position is older than all recorded positions, the result is the age of the oldest recorded minute, which is a lower bound of the real lag.
    */
   @Override
   public Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now) {

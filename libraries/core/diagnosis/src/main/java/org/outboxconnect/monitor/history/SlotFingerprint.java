@@ -14,8 +14,7 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
  * Detects that a slot was dropped and recreated between two polls. {@code pg_replication_slots}
- * shows neither a slot's age nor an identity, but recreating a slot resets its decoding statistics,
- * immediately from PostgreSQL 17.
+ * shows neither a slot's age nor an identity, but recreating a slot resets its decoding statistics. On PostgreSQL 17 and later, that reset is immediate.
  *
  * <p>The statistics also start over after a manual reset, which the server records, and after a
  * server crash, which need not restart the postmaster. Neither must be mistaken for a recreated slot. A crash can be told apart, because it resets all statistics,
@@ -26,10 +25,10 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * @param statistics the slot's decoding statistics; null if unknown, or if this version does not
  *     reset them immediately
  * @param countedSince when all of the server's statistics were last reset; null if unknown
- * @param confirmed the confirmed LSN; null if physical
- * @param keptFrom the oldest WAL retained for it; null if none is
+ * @param confirmed the slot's confirmed LSN; null for a physical slot
+ * @param keptFrom the oldest WAL retained for the slot; null if the slot retains no WAL
  * @param head the server's end of WAL
- * @param inserted rows inserted into the outboxes watched
+ * @param inserted the number of rows inserted into the watched outboxes, according to the table statistics
  */
 record SlotFingerprint(
     @Nullable Instant startedAt,
@@ -69,7 +68,7 @@ record SlotFingerprint(
         && inserted >= before.inserted
         && Objects.equals(countedSince, before.countedSince)
         && statisticsRestarted(before.statistics)
-        && before.keptFrom != null // recreating a lost slot is the normal repair
+        && before.keptFrom != null // A lost slot is ignored: recreating it is the normal repair.
         && keptFrom != null
         && keptFrom.compareTo(before.head) >= 0
         && skips(before.confirmed);

@@ -47,7 +47,7 @@ public final class SlotHistory {
       return; // the clock was set back: ignore polls until it catches up
     }
     firstLook = looks == 0 ? now : firstLook;
-    // The session found by the first poll started at an unknown earlier time.
+    // The process that holds the slot at the first poll connected at an unknown earlier time. It is recorded with Instant.MIN, so that it never counts as a recent connection.
     sessions.add(looks == 0 ? Instant.MIN : now, slot);
     compare(sample, slot);
     lastLook = now;
@@ -60,7 +60,7 @@ public final class SlotHistory {
     if (slot.use().active()) {
       lastSilence = silent();
     } else if (confirmedFlat().compareTo(inactive()) <= 0) {
-      lastSilence = Duration.ZERO; // the slot has advanced since then
+      lastSilence = Duration.ZERO; // The slot has advanced since it became inactive.
     }
     ConnectSample connector = sample.connectors().get(slot.name());
     if (!slot.use().active() || (connector != null && connector.state().equals("PAUSED"))) {
@@ -165,13 +165,13 @@ public final class SlotHistory {
     return marks.reply.value() == null ? Duration.ZERO : marks.reply.age(lastLook);
   }
 
-  /** How long the last reader had been silent when it was last seen connected. */
+  /** How long the slot's last consumer had sent no status update (see {@link #silent}) when it was last seen connected. */
   public Duration silentAtDisconnect() {
     return lastSilence;
   }
 
   /**
-   * How long ago Connect's offset was beyond the end of WAL; empty if never, or if it was reset.
+   * How long ago the connector's offset in Kafka Connect was last seen beyond the end of WAL; empty if that was never seen, or if the offset has been reset since.
    */
   public Optional<Duration> sinceOffsetBeyondWal() {
     return offset.lastBeyondWal().map(then -> Duration.between(then, lastLook));
@@ -187,7 +187,7 @@ public final class SlotHistory {
     return marks.ahead.ageIf(true, lastLook);
   }
 
-  /** How long rows have been inserted without any confirmation; zero if none were. */
+  /** How long rows have been inserted into the slot's outbox while the consumer has confirmed nothing; zero if no rows were inserted. */
   public Duration inflow() {
     return marks.inflow.ageIf(true, lastLook);
   }

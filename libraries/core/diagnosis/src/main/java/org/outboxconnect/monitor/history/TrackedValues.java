@@ -16,8 +16,7 @@ import org.outboxconnect.monitor.sample.WalStatus;
 final class TrackedValues {
 
   /**
-   * How long the insert statistics can lag. An insert that is counted within this time of a
-   * confirmation may already be confirmed.
+   * How long PostgreSQL's statistics can take to count an insert into the outbox table. If an insert is counted within this time after the consumer has confirmed a position, that confirmation may already cover the insert.
    */
   private static final Duration STATISTICS_DELAY = Duration.ofSeconds(60);
 
@@ -47,10 +46,10 @@ final class TrackedValues {
   /** Whether more rows were inserted than {@link #insertedBaseline}. */
   final LastChange<Boolean> inflow = new LastChange<>();
 
-  /** Whether clearly more was retained than {@link #retainedBaseline}. */
+  /** Whether the slot retained clearly more WAL than {@link #retainedBaseline}. */
   final LastChange<Boolean> growing = new LastChange<>();
 
-  /** The confirmed LSN, while unconfirmed WAL exists. */
+  /** The confirmed LSN while unconfirmed WAL exists. At all other times the value is null. */
   final LastChange<Lsn> outstanding = new LastChange<>();
 
   /** Whether the slot was inactive while Kafka Connect reported its connector as running. */
@@ -59,7 +58,7 @@ final class TrackedValues {
   /** The catalog_xmin of a physical slot (0 if it has none) while its standby seems to lack a usable copy of a failover slot. At all other times the value is null. */
   final LastChange<Long> unsynced = new LastChange<>();
 
-  /** The insert count once the statistics had caught up with the last confirmation. */
+  /** The number of rows inserted into the outbox, read once the statistics had caught up with the consumer's last confirmation. A higher count means that newer rows are waiting. */
   private long insertedBaseline = NO_BASELINE;
 
   /** The bytes that were retained when {@link #restart} last moved. */

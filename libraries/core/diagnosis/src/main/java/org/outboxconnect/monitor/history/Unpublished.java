@@ -13,8 +13,7 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.WaitingRows;
 
 /**
- * How long the events of an outbox have waited for their relay: from {@code outbox_status}, or
- * estimated where the schema or the connector is too old to report progress.
+ * Computes how long the events of an outbox have waited for their relay. The time comes from the view {@code outbox_status}. If the schema or the connector is too old to report progress there, the time is estimated.
  */
 public final class Unpublished {
 

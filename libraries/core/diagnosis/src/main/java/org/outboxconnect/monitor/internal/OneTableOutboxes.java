@@ -16,8 +16,7 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Finds the slot of each table of a one-table setup, which has no registry. It remembers a slot, so
- * that dropping the slot or its publication raises an alert. Not thread-safe.
+ * Finds the slot of each table of a one-table setup, which has no registry. It remembers each slot that it has found from one poll to the next, so that dropping the slot or its publication raises an alert. Not thread-safe.
  */
 final class OneTableOutboxes {
   private List<OutboxWatch> previous = List.of();
@@ -34,7 +33,7 @@ final class OneTableOutboxes {
     return addTo(sample, captures);
   }
 
-  /** The same, given what the Debezium connector of each slot captures. */
+  /** Adds the one-table outboxes to a sample, given what the Debezium connector of each slot captures. */
   ServerSample addTo(ServerSample sample, Map<String, Capture> captures) {
     List<OutboxSample> all = new ArrayList<>(sample.outboxes());
     all.removeIf(outbox -> outbox.isOneTable() && mayBeAdopted(outbox, sample));
@@ -106,7 +105,7 @@ final class OneTableOutboxes {
   /**
    * Returns the table as an outbox with a missing slot if its database has no logical slot at all,
    * because nothing can then read its publication. The missing slot is reported under the
-   * publication's name, which is not remembered.
+   * publication's name. That name is only assumed, so it is not remembered for later polls.
    */
   private static Optional<OutboxSample> withoutAnySlot(StandaloneTable table, ServerSample sample) {
     return sample.slots().stream().anyMatch(slot -> isIn(slot, table))

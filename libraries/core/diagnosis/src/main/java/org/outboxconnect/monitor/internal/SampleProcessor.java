@@ -26,7 +26,7 @@ import org.outboxconnect.monitor.verdict.ReleasedEvents;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Turns each sample into a {@link Look}. Call it once per sample, in order. All slots are recorded
+ * Turns each sample, which holds the raw data of one poll of a server, into a {@link Look}, which adds the diagnoses and trends that the monitor shows. Call it once per sample, in order. All slots are recorded
  * and assessed, but only the selected ones are shown. Not thread-safe.
  */
 public final class SampleProcessor {
@@ -90,7 +90,7 @@ public final class SampleProcessor {
         events);
   }
 
-  /** Counts the WAL written. LSNs from before and after a history reset are not comparable. */
+  /** Adds the WAL written since the previous sample to the total. Nothing is added if the history was just reset ({@code broken}), because LSNs from before and after a reset are not comparable. */
   private void count(Lsn now, boolean broken) {
     Lsn before = head;
     if (before != null && !broken) {
@@ -109,7 +109,7 @@ public final class SampleProcessor {
     return history.slot(slot).map(SlotHistory::points).orElse(List.of());
   }
 
-  /** Diagnoses an outbox. If its status is outdated, it keeps its diagnoses but reports no age. */
+  /** Diagnoses an outbox. If this poll could not read the outbox's status, the status from an earlier poll is used. The result then keeps the diagnoses of that status, but reports no age of the oldest event. */
   private OutboxStatus status(
       OutboxSample outbox, List<SlotAssessment> slots, ServerSample sample) {
     boolean outdated = sample.discovery().outboxes().hasFailed();

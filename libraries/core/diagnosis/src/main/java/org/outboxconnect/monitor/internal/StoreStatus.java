@@ -6,7 +6,7 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
-/** Converts what a store's administrative interface reports into the input of the rules. */
+/** Converts the status that a store's {@link OutboxAdmin} reports into a {@link RelayStatus}, which is the input of the rules that diagnose an outbox. */
 public final class StoreStatus {
 
   private StoreStatus() {}

@@ -8,7 +8,7 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Opens sessions that cannot cause an outage: they are read-only, time out after half a second on a
+ * Opens the monitor's database sessions, with settings that keep them from causing an outage: they are read-only, time out after half a second on a
  * lock and five seconds on a statement, and leave no transaction open that would block vacuum.
  */
 final class Login {
@@ -49,13 +49,13 @@ final class Login {
     properties.setProperty("ApplicationName", APPLICATION);
     properties.setProperty("connectTimeout", "5"); // in seconds, like the next two
     properties.setProperty("loginTimeout", "5");
-    properties.setProperty("socketTimeout", "10"); // the driver's default waits for ever
+    properties.setProperty("socketTimeout", "10"); // By default, the driver waits forever.
     properties.setProperty("tcpKeepAlive", "true");
     properties.setProperty("options", SESSION.startupOptions());
     try {
       return Session.on(connect(server.url(), properties), SESSION);
     } catch (SQLException failure) {
-      // The driver refuses SCRAM without a password (08004); the server refuses other methods.
+      // Add a hint if the login failed for lack of a password. With SCRAM authentication, the driver reports that failure (SQLSTATE 08004). With other methods, the server does (28P01).
       if (password.isEmpty()
           && !server.url().contains("authenticationPluginClassName=")
           && String.valueOf(failure.getSQLState()).matches("08004|28P01")) {
@@ -71,8 +71,7 @@ final class Login {
   }
 
   /**
-   * Connects, and repeats that without the startup options if they are refused as a protocol
-   * violation. PgBouncer does that unless it is configured to ignore them.
+   * Connects to the server. If the startup options are refused as a protocol violation, it connects again without them. PgBouncer refuses these options unless it is configured to ignore them.
    */
   private static Connection connect(String url, Properties properties) throws SQLException {
     try {

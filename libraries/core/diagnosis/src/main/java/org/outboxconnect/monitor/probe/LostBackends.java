@@ -8,7 +8,7 @@ import java.util.Set;
 
 /**
  * Tracks the server backends that broken sessions may have left behind. A hung backend outlives its
- * connection, and one behind a failed network stays for hours, so without this tracking each poll could leave another backend behind. Not thread-safe.
+ * connection, and a backend that a network failure has cut off stays for hours, so without this tracking each poll could leave another backend behind. Not thread-safe.
  */
 final class LostBackends {
 
@@ -27,8 +27,7 @@ final class LostBackends {
   private static final String FIND = "SELECT pid" + THIS_ONE;
 
   /**
-   * Terminates the backend and waits up to half a second for it. A stopped process terminates once
-   * it is resumed.
+   * Terminates the backend and waits up to half a second for it to exit. If the operating system has suspended the process, it exits only once it is resumed.
    */
   private static final String END =
       "SELECT pg_catalog.pg_terminate_backend(pid, 500) AS ended" + THIS_ONE;

@@ -18,10 +18,10 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Samples the configured and the discovered outboxes.
+ * Samples the outboxes that the monitor's configuration lists, and those that were discovered in the database's registry.
  *
  * @param session the database connection that runs the queries
- * @param lag the lag of a slot, by its name
+ * @param lag returns, for a slot's name, the age of the WAL that the slot has not confirmed
  */
 record OutboxProbes(Session session, Function<String, Optional<Duration>> lag) {
 

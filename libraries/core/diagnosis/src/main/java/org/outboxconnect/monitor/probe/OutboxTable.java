@@ -120,9 +120,7 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay
-   * marks the rows that it publishes, and {@code outbox_write} marks those that it deletes at once,
-   * so every unmarked row is waiting. The oldest matters most, so they are read oldest first.
+   * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay sets {@code published_at} on the rows that it publishes, and {@code outbox_write} sets it on the rows that it deletes at once, so every row without that mark is waiting. The rows are read oldest first, because the age of the oldest row matters most.
    *
    * @param status null if no registry lists the outbox
    */
@@ -139,8 +137,7 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads the rows that wait for a slot's consumer. With a slot, rows are not marked at once, so
-   * those newer than the confirmed WAL count as waiting.
+   * Reads the rows that wait for a slot's consumer. With CDC, {@code published_at} is set only some time after a row was published, so its absence does not prove that the row is waiting. A row without it therefore counts only if it is no older than {@code lag}, the age of the WAL that the slot has not confirmed.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

@@ -5,7 +5,7 @@ import org.outboxconnect.monitor.sample.ServerPosition;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Slots with the server's position of the same moment.
+ * A server's slots and its WAL position, both read at the same moment.
  *
  * @param position the server's WAL position
  * @param slots its slots

@@ -19,8 +19,7 @@ import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /**
- * Discovers the outboxes and inboxes of a database. If the status cannot be read, the outboxes of
- * the last successful read remain, so that a lock on a table does not make a firing alert look resolved. Not thread-safe.
+ * Discovers the outboxes and inboxes of a database. If the outboxes' status cannot be read, this class keeps the outboxes from the last successful read, so that a lock on a table does not make a firing alert look resolved. Not thread-safe.
  */
 final class RegistryProbe {
 
@@ -163,7 +162,7 @@ final class RegistryProbe {
             row.instances("instances"),
             home.roleSuffix(),
             row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
-    // Where no relay has registered, rows wait in the table unless a slot was set up for them.
+    // Decide whether to watch the outbox as CDC or as polled. If neither kind of relay has registered, its rows are taken to wait in the table, as with polling. The exception is a table that is in the publication, and that has a slot or whose relay is listed as "unknown".
     boolean cdc =
         status.isCdc()
             || (!status.isPolling()

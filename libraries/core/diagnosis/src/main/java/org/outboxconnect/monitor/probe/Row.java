@@ -13,7 +13,7 @@ import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 
-/** The current row of a result; a NULL stays absent and never becomes zero. */
+/** Reads the current row of a result. The methods whose names end in {@code OrNull} return null for an SQL NULL, where JDBC would return zero or false. */
 final class Row {
 
   private static final double NANOS = 1e9;
@@ -24,7 +24,7 @@ final class Row {
     this.result = result;
   }
 
-  /** Whether the result has a column, which an older schema can lack. */
+  /** Whether the result has the given column. An older version of the outbox schema can lack a column. */
   boolean has(String column) throws SQLException {
     ResultSetMetaData columns = result.getMetaData();
     for (int index = 1; index <= columns.getColumnCount(); index++) {
@@ -71,7 +71,7 @@ final class Row {
     return List.of((String[]) result.getArray(column).getArray());
   }
 
-  /** Describes the relays in a column of {@link RelayInstance#column}. */
+  /** Returns a description of each relay instance in the column. The query must select that column with {@link RelayInstance#column}. */
   List<String> instances(String column) throws SQLException {
     return RelayInstance.read(result, column).stream().map(Object::toString).toList();
   }
@@ -95,7 +95,7 @@ final class Row {
     return lsn;
   }
 
-  /** Reads an age in seconds. A negative age, which two clock readings can give, becomes zero. */
+  /** Reads an age in seconds. An age is the difference of two clock readings and can be negative, in which case it becomes zero. */
   @Nullable Duration ageOrNull(String column) throws SQLException {
     double seconds = result.getDouble(column);
     return result.wasNull() ? null : Duration.ofNanos(Math.max(0, Math.round(seconds * NANOS)));

@@ -26,8 +26,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Polls one server over one connection. It connects on demand and reconnects after an error, but
- * not while the previous backend still exists on the server.
+ * Polls one server over one connection. It connects on demand and reconnects after an error, but it does not resume polling while the backend of the broken connection still exists on the server.
  *
  * <p>For use by one thread at a time: a late poll is skipped, never queued. The driver limits
  * connecting to five seconds, and {@link #DEADLINE} limits the rest of a poll.
@@ -118,8 +117,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Writes a transactional message on the connection of the last poll, to be called between two
-   * polls by the thread that polls.
+   * Writes a transactional logical decoding message to the WAL, on the connection of the last poll. The polling thread must call it, between two polls.
    *
    * @param prefix the message's prefix
    * @param text its content
@@ -156,7 +154,7 @@ public final class ServerPoller implements AutoCloseable {
     Callable<?> abort =
         () -> {
           passed.set(true);
-          current.connection().abort(Runnable::run); // fails only if it is already gone
+          current.connection().abort(Runnable::run); // Fails only if the connection is gone.
           return true;
         };
     Future<?> alarm = timer.schedule(abort, deadline.toMillis(), TimeUnit.MILLISECONDS);
@@ -217,8 +215,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Returns a slot's lag as of now, not as of the start of the poll, because the server compares it
-   * with the age of rows.
+   * Returns the age of the WAL that a slot has not confirmed. The age is measured at the current time, not at the start of the poll, because a query compares it with the current age of the outbox's rows.
    */
   private Optional<Duration> lag(String name, PositionedSlots slots, LagSource lags) {
     return slots.slots().stream()
@@ -244,7 +241,7 @@ public final class ServerPoller implements AutoCloseable {
     walDirectory.forget();
   }
 
-  /** Ends the connection and the thread that guards it. */
+  /** Closes the connection and stops the timer thread that enforces the deadline. */
   @Override
   public void close() {
     Session current = session;

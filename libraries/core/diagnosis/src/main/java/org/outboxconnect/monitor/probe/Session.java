@@ -26,8 +26,7 @@ final class Session implements AutoCloseable {
   private final LostBackends.Backend backend;
 
   /**
-   * Whether the server is assumed to report its current LSN. {@link SlotsProbe} clears this after a
-   * failure, so that the server logs one error and not one per poll.
+   * Whether {@code pg_current_wal_lsn()} is assumed to work on this server. On Amazon Aurora, it fails unless logical replication is enabled. {@link SlotsProbe} clears this flag after such a failure and stops calling the function, so that the server logs one error and not one per poll.
    */
   boolean hasCurrentLsn = true;
 
@@ -90,7 +89,7 @@ final class Session implements AutoCloseable {
       return Reading.known(probe.read(this));
     } catch (SQLException failure) {
       return SqlState.reading(failure, privilege);
-    } catch (RuntimeException unexpected) { // a value that only a newer server knows
+    } catch (RuntimeException unexpected) { // For example, a newer server returned an unknown value.
       return Reading.unknown(Reason.FAILED, "unexpected result: " + unexpected);
     }
   }

@@ -14,7 +14,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * distances between them are consistent. Works on primary and standby with no privilege; without
  * {@code pg_read_all_stats} the server leaves the walsenders out.
  *
- * <p>The <em>head</em> is the server's end of WAL. On a standby, it is the received or the replayed position, whichever is greater. The received position alone is not enough, because it is unknown without streaming, and can be behind just after a start.
+ * <p>The <em>head</em> is the server's end of WAL. On a standby, it is the received or the replayed position, whichever is greater. The received position alone is not enough, because it is unknown if the standby does not stream WAL, and can be behind the replayed position just after the standby has started.
  *
  * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled. The position of the last checkpoint is then used as the head.
  */
@@ -28,7 +28,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
           new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
           new GatedColumn(
               "two_phase_at", "numeric", Map.of(180000, "sl.two_phase_at - '0/0'::pg_lsn")),
-          // PostgreSQL 16 has the column, but sets it after any invalidation, not only a conflict.
+          // This column is read only from PostgreSQL 17 on. PostgreSQL 16 has it too, but sets it after any invalidation, not only after a recovery conflict.
           new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),
           new GatedColumn(
               "inactive_age",
@@ -44,7 +44,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
               "failover_replayed",
               "bool",
               Map.of(170000, "snd.replay_lsn >= (SELECT min(restart_lsn)" + FAILOVER_SLOTS + ")")),
-          // The column stays true after a promotion, when the slot is no longer a copy.
+          // A slot counts as a synced copy only on a standby. PostgreSQL's column stays true after a promotion, although the slot is then no longer a copy of the primary's slot.
           new GatedColumn("synced", "bool", Map.of(170000, "sl.synced AND pos.standby")));
 
   private static final String QUERY =
@@ -84,7 +84,7 @@ final class SlotsProbe implements Probe<PositionedSlots> {
   public PositionedSlots read(Session session) throws SQLException {
     List<Found> rows = rows(session);
     return new PositionedSlots(
-        rows.get(0).position(), // without any slot there is one row with the position alone
+        rows.get(0).position(), // Even without slots, one row holds the position.
         rows.stream().map(Found::slot).filter(Objects::nonNull).toList());
   }
 

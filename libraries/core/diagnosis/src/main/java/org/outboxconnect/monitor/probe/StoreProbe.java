@@ -25,7 +25,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Samples a database other than PostgreSQL. It has polled outboxes and an inbox, and no slots. Not
+ * Samples a database other than PostgreSQL. Such a database can have polled outboxes and an inbox, but has no slots. Not
  * thread-safe.
  */
 final class StoreProbe implements AutoCloseable {
@@ -61,7 +61,7 @@ final class StoreProbe implements AutoCloseable {
       return Reading.known(
           new ServerSample(now, null, List.of(), around, outboxes, Map.of(), discovery));
     } catch (StoreAdminException | UncheckedIOException failure) {
-      close(); // the password may have changed
+      close(); // The next poll reconnects, because the password may have changed.
       if (failure instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.NOT_REPLICATING) {
         return Reading.unknown(Reason.NOT_REPLICATING, String.valueOf(failure.getMessage()));
@@ -89,7 +89,7 @@ final class StoreProbe implements AutoCloseable {
     return admin;
   }
 
-  /** Returns the database's name, which serves as the {@code schema} label. */
+  /** Returns the database's name, which the monitor's metrics show in their {@code schema} label. */
   private String schema() {
     return server.toString().replaceFirst(".*[/:]", "");
   }

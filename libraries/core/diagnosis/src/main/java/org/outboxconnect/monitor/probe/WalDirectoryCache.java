@@ -42,8 +42,7 @@ final class WalDirectoryCache {
   }
 
   /**
-   * Discards the result, because the next connection may reach another server. Reconnecting does
-   * not trigger a new measurement.
+   * Discards the cached result when the connection is closed, because the next connection may reach another server. Reconnecting does not trigger a new measurement, so the size stays unknown until the interval has passed.
    */
   void forget() {
     if (last != null) {

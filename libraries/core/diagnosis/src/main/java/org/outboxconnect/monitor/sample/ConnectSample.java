@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param state the state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
  * @param committed the offset that Connect has stored, up to which the slot may be confirmed; null
- *     if unknown, or if the driver confirms by itself ({@code lsn.flush.mode}), in which case the
+ *     if unknown, or if the JDBC driver confirms positions to the slot by itself ({@code lsn.flush.mode}), in which case the
  *     slot may legitimately be ahead
  * @param rivals other connectors that name the same slot
- * @param capture the filters of {@code PostgresConnector}; null for our connectors, and if unknown
+ * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null for the connectors of Outbox Connect, and if unknown
  * @param url the worker that answered, without a login; null if unknown
- * @param failure why the connector or a task has failed, without a payload; null if unknown
+ * @param failure why the connector or a task has failed, in a text that contains no event payload; null if unknown
  */
 public record ConnectSample(
     String connector,
@@ -107,8 +107,7 @@ public record ConnectSample(
   }
 
   /**
-   * A copy without the offset, for a sample that is older than the slot's and so cannot be compared
-   * with it.
+   * Returns a copy without the offset. Use it if this sample is older than the sample of the slot, because the offset then cannot be compared with the slot's position.
    */
   public ConnectSample withoutCommitted() {
     return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure);

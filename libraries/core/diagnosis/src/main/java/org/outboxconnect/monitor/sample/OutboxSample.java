@@ -10,7 +10,7 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * One outbox at one moment.
  *
  * @param watch which outbox it is
- * @param publication what its publication publishes of it
+ * @param publication whether the outbox's publication exists, includes its table and publishes inserts
  * @param statistics what the server counts for its table
  * @param waiting rows that wait for the relay. In a write mode that normally leaves no rows in the table, these are the fallback rows
  * @param status its last known row of {@code outbox_status}; null if it has none
@@ -40,7 +40,7 @@ public record OutboxSample(
     return watch.mode() == OutboxMode.ONE_TABLE;
   }
 
-  /** Whether its slots are expected even if {@code slots.expected} does not list them. */
+  /** Whether the outbox's slots must exist even if the monitor's setting {@code slots.expected} does not list them. */
   public boolean needsItsSlots() {
     return status != null || isOneTable();
   }

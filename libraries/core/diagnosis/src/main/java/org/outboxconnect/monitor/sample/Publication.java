@@ -4,7 +4,7 @@ package org.outboxconnect.monitor.sample;
  * The publication of an outbox.
  *
  * @param name its name
- * @param exists whether there is one
+ * @param exists whether a publication with that name exists
  * @param inserts whether it publishes inserts
  * @param hasTable whether it holds the outbox's table or its partitions
  */

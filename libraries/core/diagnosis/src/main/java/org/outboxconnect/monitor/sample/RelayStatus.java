@@ -19,12 +19,12 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param fallback events that stayed in the table because no working slot existed
  * @param parked events that the relay has stopped retrying
  * @param errors what the relay failed to publish
- * @param quarantined events quarantined since the last acknowledgement
+ * @param quarantined the number of events quarantined since an operator last acknowledged the quarantined events
  * @param problem what needs an operator, and what to do; null if nothing does
  * @param possibleGap why events may have been lost; null if none were
  * @param problemCode the kind of problem; null if there is none, or if the kind is unknown
  * @param instances the polling relays that hold its buckets, each with the number of its buckets
- * @param roleSuffix what follows {@code outbox_monitor} and so on in the names of its roles
+ * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code outbox_monitor_shop}; empty if the names have no suffix
  * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that could not be ruled out yet because of a backlog. It needs no action. Null if there is none
  */
 public record RelayStatus(
@@ -176,7 +176,7 @@ public record RelayStatus(
    *
    * @param count how many
    * @param oldestId the ID of the oldest; empty if there is none
-   * @param reason why that one is parked
+   * @param reason why the oldest event is parked
    * @param estimated whether the count is an estimate
    */
   public record Parked(long count, String oldestId, String reason, boolean estimated) {

@@ -57,7 +57,7 @@ public record SlotSample(
    * @param confirmed the LSN that its consumer has confirmed; null if physical
    * @param xminAge age of the oldest row version kept, in transactions; null if none
    * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot still shows an age, although it keeps no row versions.
-   * @param catalogXmin that transaction's ID; null if none
+   * @param catalogXmin the slot's catalog_xmin, the transaction ID whose age is {@code catalogXminAge}; null if the slot has none
    * @param failoverXminAge the greatest age of a catalog_xmin among all failover slots of the server, including
    *     those that are not watched; null if there is none
    * @param failoverReplayed whether the standby that uses this physical slot has replayed the WAL up to the oldest restart_lsn of the failover slots; null if unknown
@@ -71,7 +71,7 @@ public record SlotSample(
       @Nullable Long failoverXminAge,
       @Nullable Boolean failoverReplayed) {
 
-    /** Creates the values without those that show whether a standby has a copy of a slot. */
+    /** Creates an instance whose last three components are null. They serve only to show whether a standby has a copy of a slot. */
     public Holds(
         @Nullable Lsn restart,
         @Nullable Lsn confirmed,
@@ -85,11 +85,9 @@ public record SlotSample(
    * Whether a slot's WAL is at risk of removal.
    *
    * @param status null if the slot never reserved WAL
-   * @param safeBytes how much more WAL can be written before it is lost; negative once the next
-   *     checkpoint can remove it; null without {@code max_slot_wal_keep_size} and when lost. The server reports a number even for a slot that never reserved WAL, but that number means nothing.
-   * @param invalidationReason null if valid, and before PostgreSQL 17
-   * @param conflicting whether a recovery conflict on a standby invalidated it; null if physical
-   *     and before 17
+   * @param safeBytes how much more WAL can be written before the slot is lost; negative once the next checkpoint can remove WAL that the slot needs; null if {@code max_slot_wal_keep_size} is not set or the slot is lost. The server reports a number even for a slot that never reserved WAL, but that number means nothing.
+   * @param invalidationReason why the slot was invalidated; null if the slot is valid, and before PostgreSQL 17
+   * @param conflicting whether a recovery conflict on a standby invalidated it; null for a physical slot, and before PostgreSQL 17
    */
   public record Wal(
       @Nullable WalStatus status,

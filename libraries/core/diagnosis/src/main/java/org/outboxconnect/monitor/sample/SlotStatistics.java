@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param streamedBytes bytes sent before the transaction's end
  * @param totalTransactions transactions decoded and handed to the plugin
  * @param totalBytes the size of those transactions
- * @param reset when they were reset manually; null if never
+ * @param reset when the statistics were reset manually; null if never
  */
 public record SlotStatistics(
     long spilledTransactions,

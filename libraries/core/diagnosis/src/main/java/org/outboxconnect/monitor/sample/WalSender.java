@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param state for example {@code streaming}; no proof that the consumer lives
  * @param sent how far a logical slot has been decoded, or a physical one sent
  * @param replyTime when the consumer sent its last status update, by the <em>consumer's</em> clock,
- *     so only a change proves that it is alive; null before the first
+ *     so only a change proves that it is alive; null before the first update
  * @param replyAge the age of that update by the server's clock, which includes the skew between the
  *     two clocks
  * @param waitEvent what the process waits for, as this server version names it; null if it is not

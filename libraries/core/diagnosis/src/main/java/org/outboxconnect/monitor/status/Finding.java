@@ -7,12 +7,12 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.Severity;
 
 /**
- * Something that is wrong now. Every output shows the same findings.
+ * Something that is wrong now. All of the monitor's outputs, such as its log and its status page, show the same findings.
  *
  * @param subject what it is about
  * @param diagnosis what is wrong, and what to do
- * @param slot the slot that it is about; otherwise null
- * @param outbox the outbox that it is about; otherwise null
+ * @param slot the slot that it is about; null if it is not about a slot
+ * @param outbox the outbox that it is about; null if it is not about an outbox
  */
 public record Finding(
     Subject subject,

@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.verdict.Diagnosis;
 import org.outboxconnect.monitor.verdict.Severity;
 
 /**
- * A finding together with those that follow from it.
+ * A finding together with the other findings that it causes.
  *
  * @param cause the finding that explains the others, raised to the highest severity among them all
  */
@@ -38,8 +38,7 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Returns the finding with the actions of its cause, so that the alerts of one incident agree. An
-   * action that offers a spill is kept, because a spill helps regardless of why the slot has
+   * Returns the finding with the actions of its cause, so that all alerts of one incident give the same advice. If any finding of the incident recommends a spill, that action is included too, because a spill helps regardless of why the slot has
    * stalled.
    */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {

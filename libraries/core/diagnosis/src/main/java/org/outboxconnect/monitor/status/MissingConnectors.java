@@ -63,8 +63,7 @@ final class MissingConnectors {
   }
 
   /**
-   * Returns the slot's connector, or the polling connector if there is no slot, provided that
-   * Connect lacks every candidate.
+   * Returns the slot's connector, or the polling connector if there is no slot, provided that Kafka Connect has none of the candidates. The candidates are the server's connectors with that slot, and its connectors whose slot and state are both unknown.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

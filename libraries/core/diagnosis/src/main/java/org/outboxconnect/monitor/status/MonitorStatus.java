@@ -47,7 +47,7 @@ public record MonitorStatus(
     return DistinctSlots.of(this);
   }
 
-  /** Everything that is wrong, most severe first. A stale server keeps its last findings. */
+  /** Everything that is wrong, most severe first. If a server has stopped answering, the findings of its last successful poll remain. */
   public List<Finding> findings() {
     return Findings.of(this);
   }

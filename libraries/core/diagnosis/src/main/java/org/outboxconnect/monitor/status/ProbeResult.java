@@ -12,8 +12,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.Surroundings;
 
 /**
- * The result of one probe, which is a query that the monitor runs on a server. A probe that reads one value per slot or outbox has failed
- * if any of them failed.
+ * The result of one probe, which is a query that the monitor runs on a server. A probe that reads one value per slot or outbox has failed if any of those values could not be read.
  *
  * @param probe the probe's name, in lower case
  * @param reading its result

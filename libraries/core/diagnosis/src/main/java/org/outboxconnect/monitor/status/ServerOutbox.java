@@ -4,11 +4,11 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * One outbox as outputs show it.
+ * One outbox as the monitor shows it, for example on its status page.
  *
  * @param server name of its configured server
  * @param outbox its status
- * @param stale whether the poll is too old to rely on
+ * @param stale whether the server's last successful poll is too old to rely on
  */
 public record ServerOutbox(String server, OutboxStatus outbox, boolean stale) {
 

@@ -15,7 +15,7 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param failure why the newest poll failed; null if it succeeded, or there was none yet
  * @param lastAttempt when the newest poll began; null before the first one
  * @param polls polls since the monitor started
- * @param failedPolls those that failed
+ * @param failedPolls how many of those polls failed
  * @param events what happened to the server lately, oldest first; at most {@link #MOST_EVENTS}
  */
 public record ServerStatus(

@@ -5,12 +5,12 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * One slot as outputs show it.
+ * One slot as the monitor shows it, for example on its status page.
  *
  * @param server name of the configured server that reported it
  * @param look the poll that it comes from
  * @param assessment its assessment
- * @param trend how it moved over the last half hour, oldest first; empty if it isn't there
+ * @param trend how it moved over the last half hour, oldest first; empty if the slot does not exist
  * @param stale whether the poll is too old to rely on
  */
 public record SlotStatus(

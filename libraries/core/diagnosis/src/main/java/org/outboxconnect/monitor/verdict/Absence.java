@@ -28,7 +28,7 @@ public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
   }
 
   /**
-   * How long the consumer has been silent. One that has never sent a status update counts as silent
+   * How long the consumer has been silent. A consumer that has never sent a status update counts as silent
    * since it connected.
    */
   private static Duration silence(WalSender sender, SlotHistory moves) {

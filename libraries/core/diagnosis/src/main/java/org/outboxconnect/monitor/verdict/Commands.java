@@ -60,7 +60,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));
   }
 
-  /** Writes the commands in the remedy for an outbox's problem. */
+  /** Returns the formatter that {@link OutboxProblem} uses for the commands in its advice on how to fix a problem. */
   OutboxProblem.Command forRemedy(@Nullable RelayStatus outbox) {
     return new OutboxProblem.Command() {
       @Override
@@ -95,8 +95,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
 
   /**
    * Formats the {@code outboxctl install} command that recreates a deleted connector. If the
-   * connector's name is unknown, it uses the slot's, because install gives both the same name by
-   * default.
+   * connector's name is unknown, it uses the slot's name, because by default that command gives the connector and the slot the same name.
    */
   String install(RelayStatus outbox, @Nullable String name, String worker) {
     String known = name != null ? name : outbox.isPolling() ? null : outbox.slots().get(0);

@@ -76,7 +76,7 @@ public final class ConnectorRules {
         "If Strimzi or a pipeline deploys the connector, deploy it there instead");
   }
 
-  /** Faults that Kafka Connect's response shows without the slot. */
+  /** Diagnoses the faults that Kafka Connect's response alone reveals, without any data about the slot. */
   public static Optional<Diagnosis> state(Reading<ConnectSample> reading) {
     ConnectSample sample = reading.value().orElse(null);
     if (sample == null) {
@@ -167,8 +167,7 @@ public final class ConnectorRules {
   }
 
   /**
-   * Detects a connector whose offset is beyond the end of WAL. PostgresConnector then discards
-   * every change below its offset, whereas OutboxCdcSource resumes from the slot.
+   * Detects a connector whose offset is beyond the end of WAL. Debezium's PostgresConnector then discards every change below its offset, whereas OutboxCdcSource resumes from the slot's position.
    */
   static Optional<Judgement> offsetBeyondWal(Situation now) {
     Optional<Duration> since = now.history().sinceOffsetBeyondWal();
@@ -200,8 +199,7 @@ public final class ConnectorRules {
   }
 
   /**
-   * Detects a connector whose settings filter out an outbox's events. The connector confirms what
-   * it filters out, so the slot looks healthy.
+   * Detects a connector whose settings filter out an outbox's events. The connector still confirms the WAL of those events, so the slot looks healthy.
    */
   static Optional<Judgement> skipsOutbox(Situation now) {
     ConnectSample connector = now.connector().orElse(null);

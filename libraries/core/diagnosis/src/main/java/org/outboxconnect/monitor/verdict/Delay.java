@@ -8,16 +8,14 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 /**
  * How far a relay is behind.
  *
- * @param time an upper bound, or an estimate
+ * @param time the delay, which is either an upper bound or an estimate
  * @param includesFlush whether it includes the wait for Kafka Connect's next offset flush, which
  *     takes a minute on a default worker although the events are already in Kafka
  */
 record Delay(Duration time, boolean includesFlush) {
 
   /**
-   * Returns the delay that {@code outbox_status} reports, if any. Our connectors report what Kafka
-   * has acknowledged. PostgresConnector only writes heartbeats, so its delay includes the wait for
-   * an offset flush.
+   * Returns the delay that {@code outbox_status} reports, if any. The connectors of Outbox Connect report their progress as soon as Kafka has acknowledged the events. Debezium's PostgresConnector only writes heartbeats, so its progress shows only when the slot advances. Its delay therefore includes the wait for Kafka Connect's next offset flush.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

@@ -48,7 +48,7 @@ public enum FindingKind {
   NO_RELAY("OutboxNoRelay"),
   STANDBY_BLOCKS_COMMITS("OutboxStandbyBlocksCommits");
 
-  /** What stops the delivery of an outbox. Each kind can be the cause of those after it. */
+  /** The kinds of finding that stop the delivery of an outbox's events. Each kind can be the cause of the kinds after it in the list. */
   private static final List<FindingKind> CAUSES_FIRST =
       List.of(
           SLOT_LOST,
@@ -98,8 +98,7 @@ public enum FindingKind {
   }
 
   /**
-   * Whether this kind accounts for another one about the same relay. Parked events always need
-   * their own action, and they do not account for a missing relay.
+   * Whether a finding of this kind can be the cause of a finding of the other kind about the same relay. Parked events never count as the effect of another finding, because they always need their own action. They also never count as the cause of a missing relay.
    */
   public boolean explains(FindingKind other) {
     return CAUSES_FIRST.contains(this)

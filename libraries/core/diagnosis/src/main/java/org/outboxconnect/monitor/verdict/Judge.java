@@ -40,7 +40,7 @@ final class Judge {
           SlotRules::unexpected);
 
   /**
-   * The rules that explain why the slot advances or not, the most certain cause first. Only the
+   * The movement rules, which explain why the slot does or does not advance. The rule with the most certain cause comes first. Only the
    * first match applies.
    */
   private static final List<Function<Situation, Optional<Judgement>>> MOVEMENT =

@@ -24,7 +24,7 @@ final class OldestTransaction {
         .max(Comparator.comparing(Oldest::age));
   }
 
-  /** Names the transaction's session or prepared name, and its database if any, for messages. */
+  /** Describes the transaction for a message. The text gives its session, or its name if it is a prepared transaction, followed by its database if it has one. */
   static String named(Oldest oldest) {
     String database = oldest.database();
     return database == null

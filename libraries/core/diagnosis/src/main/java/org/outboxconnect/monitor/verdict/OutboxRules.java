@@ -24,7 +24,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * Diagnoses one outbox.
  *
  * @param outbox what the poll found
- * @param estimate the age of its oldest event from {@code Unpublished}; null if unknown
+ * @param estimate the age of its oldest undelivered event, as {@code Unpublished.oldest} computes it; null if unknown
  * @param slots the slots that relay it
  * @param limits the thresholds
  * @param connector the connector that relays it; null if it is unknown or there are several
@@ -88,7 +88,7 @@ public record OutboxRules(
     return summarize(diagnoses());
   }
 
-  /** The summary while {@code outbox_status} is unreadable, which keeps the last diagnoses. */
+  /** Returns the summary to show while {@code outbox_status} is unreadable. If the last known status had diagnoses, the most severe one is still shown. If it had none, the summary says that the state is unknown. */
   public Lateness outdatedSummary() {
     return diagnoses().isEmpty()
         ? new Lateness(
@@ -232,11 +232,11 @@ public record OutboxRules(
 
   private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
     OutboxProblem problem = problemOf(status);
-    if (problem == null || status.waitsForTopic()) { // EventRules reports a wait for a topic
+    if (problem == null || status.waitsForTopic()) { // EventRules reports events that wait for their topic.
       return Optional.empty();
     }
 
-    // An older polling connector does not register, so the database expects a slot for it.
+    // An older polling connector does not register, so the database wrongly expects a slot for its outbox. A problem that calls for slot recovery is therefore not reported if the outbox may have such a connector and its events are on time.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

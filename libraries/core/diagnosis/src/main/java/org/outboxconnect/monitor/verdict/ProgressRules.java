@@ -68,7 +68,7 @@ final class ProgressRules {
   }
 
   /**
-   * Detects an open write transaction that pins WAL: {@code confirmed_flush_lsn} advances but
+   * Detects an open write transaction that pins WAL, which means that the slot must retain WAL that is already confirmed: {@code confirmed_flush_lsn} advances but
    * {@code restart_lsn} does not. Read-only transactions pin nothing.
    */
   static Optional<Judgement> transactionPinned(Situation now) {

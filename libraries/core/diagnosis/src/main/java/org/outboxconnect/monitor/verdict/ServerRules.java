@@ -65,9 +65,9 @@ public final class ServerRules {
   }
 
   /**
-   * Diagnoses why outboxes or dead letters may go unnoticed.
+   * Reports that the monitor cannot see a database's outboxes or dead letters, and why.
    *
-   * @param isCovered whether this database's outboxes are listed, or watched on its primary
+   * @param isCovered whether the monitor already watches outboxes of this database, or this server is a standby and the monitor also watches a primary
    * @param seesOutbox whether the monitor watches any outbox on any server
    */
   public static Optional<Diagnosis> unknown(

@@ -134,7 +134,7 @@ record Situation(
   }
 
   /**
-   * The status of an outbox that OutboxCdcSource relays. No other connector sends spilled events.
+   * Returns the status of an outbox that OutboxCdcSource relays through this slot; empty if there is none. A spill is possible only for such an outbox, because no other connector sends spilled events.
    */
   Optional<RelayStatus> cdcOutbox() {
     return outboxes().stream()

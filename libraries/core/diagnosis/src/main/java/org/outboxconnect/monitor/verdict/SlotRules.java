@@ -73,7 +73,7 @@ final class SlotRules {
 
   private static Optional<String> publicationFault(OutboxSample outbox) {
     OutboxWatch watch = outbox.watch();
-    boolean rows = watch.mode() != OutboxMode.WAL_MESSAGE; // messages pass through any publication
+    boolean rows = watch.mode() != OutboxMode.WAL_MESSAGE; // WAL messages arrive whatever tables the publication lists.
     return outbox
         .publication()
         .value()

@@ -226,8 +226,7 @@ final class StallRules {
   }
 
   /**
-   * Detects a connector that receives changes but confirms none. A working connector confirms its
-   * heartbeats, even when Kafka has acknowledged every event.
+   * Detects a connector that receives changes but confirms none. The rule also applies while no event is waiting, provided that the connector writes heartbeats, because a working connector keeps confirming its heartbeats.
    */
   static Optional<Judgement> commitBlocked(Situation now) {
     if (!now.isResponsive()

@@ -45,7 +45,7 @@ public final class StatusRules {
     if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
-    // The relay "unknown" is allowed a longer delay. It can be Debezium's own connector class, which does not enter itself in the registry, and which confirms WAL only when the worker flushes its offsets.
+    // A longer delay is allowed if the status lists the kind of relay as "unknown". Such a relay can be Debezium's own connector class, which does not enter itself in the registry, and which confirms WAL only when the worker flushes its offsets.
     Severity byDefault =
         new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
     boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;

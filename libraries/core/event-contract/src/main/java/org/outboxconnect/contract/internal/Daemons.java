@@ -19,7 +19,7 @@ public final class Daemons {
     };
   }
 
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // The body does not use the scope, which only needs closing.
   private static void runUntraced(Runnable work) {
     try (Scope untraced = JavaAgent.untraced()) {
       work.run();
@@ -27,8 +27,7 @@ public final class Daemons {
   }
 
   /**
-   * Wraps a periodic task so that it survives a virtual machine error. An executor would never run
-   * the task again after an {@link OutOfMemoryError}.
+   * Wraps a periodic task so that it survives a virtual machine error. Without the wrapper, an executor would never run the task again after an {@link OutOfMemoryError}.
    */
   public static Runnable repeatable(Runnable task) {
     return () -> {

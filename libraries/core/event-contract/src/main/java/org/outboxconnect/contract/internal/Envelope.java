@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic a valid topic name
  * @param value the record's value, as the column would store it in this format
- * @param original the record's other parts; null unless a Kafka producer has written the event
+ * @param original the record's partition, timestamp, key and headers; null unless an application has sent the record to the outbox through a Kafka producer
  */
 public record Envelope(
     String topic, PayloadFormat format, String value, @Nullable Original original) {
@@ -25,7 +25,7 @@ public record Envelope(
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
   /**
-   * The member of {@code headers} that repeats {@link Original#timestamp} if the application set no timestamp, so that the record has only the time of the send. If the timestamp is corrected later, the two values differ. The value is kept in {@code headers} because relays of earlier releases ignore it there, whereas they would reject an unknown member of the envelope.
+   * The member of {@code headers} that repeats {@link Original#timestamp} if the application set no timestamp. In that case, the record's timestamp is just the time of the send. If the timestamp in the envelope is corrected later, it differs from this member. The value is kept in {@code headers} because relays of earlier releases ignore it there, whereas they would reject an unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 

@@ -69,7 +69,7 @@ public final class HeaderNames {
 
   /**
    * Whether the name has an unpaired surrogate, which an escape in a json column can produce.
-   * Kafka's producer counts more bytes for it than it writes, and the broker refuses the batch.
+   * For such a name, Kafka's producer declares more bytes than it writes, so the broker refuses the batch.
    */
   public static boolean isHalved(String name) {
     for (int i = 0; i < name.length(); i++) {
@@ -86,7 +86,7 @@ public final class HeaderNames {
 
   /**
    * Describes a reserved name for messages. If only its prefix is reserved, the rest is omitted,
-   * because it comes from the row.
+   * because it comes from the event's row, whose content should not appear in a message.
    */
   public static String describe(String reserved) {
     if (OURS.contains(reserved)) {

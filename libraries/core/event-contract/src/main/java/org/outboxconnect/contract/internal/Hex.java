@@ -4,7 +4,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Hexadecimal digits as UUIDs, hashes and trace contexts have them. */
+/** Checks and formats the hexadecimal digits of UUIDs, hashes and trace contexts. */
 public final class Hex {
 
   private static final int LOWER_CASE_BIT = 0x20; // set in 0-9 and a-f, not in A-F
@@ -12,8 +12,7 @@ public final class Hex {
   private Hex() {}
 
   /**
-   * Whether the character is 0-9 or a-f. It avoids comparing ranges, which mispredicts branches on
-   * the digits of random IDs.
+   * Whether the character is 0-9 or a-f. It does not compare the character with those two ranges, because the CPU often mispredicts such branches on the digits of random IDs.
    */
   public static boolean isLowerCaseDigit(char c) {
     return HexFormat.isHexDigit(c) && (c & LOWER_CASE_BIT) != 0;

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * A problem and what to do about it.
  *
  * @param problem what is wrong, without a full stop
- * @param hint an imperative; empty if there is none
+ * @param hint what to do, phrased as a command; empty if there is no hint
  */
 public record Hinted(String problem, String hint) implements Serializable {
 

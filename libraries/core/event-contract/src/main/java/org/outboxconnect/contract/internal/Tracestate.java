@@ -50,7 +50,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
       if (!isKey(member, equals) || !isValue(member, equals + 1) || ++count > MAX_MEMBERS) {
         return INVALID;
       }
-      if (keys.add(member.substring(0, equals))) { // the first is the newest
+      if (keys.add(member.substring(0, equals))) { // For a repeated key, keep the first, newest member.
         members.add(member);
       }
     }
@@ -68,8 +68,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Whether the member has a valid key. Level 2 has one rule for plain and for tenant@system keys,
-   * which accepts all keys of level 1.
+   * Whether the member has a valid key. It applies the rule of W3C Trace Context Level 2, which covers both plain keys and tenant@system keys. That rule also accepts every key that Level 1 allows.
    *
    * @param end the index of the equals sign, -1 if there is none
    */
@@ -128,8 +127,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Returns the members' indexes in the order in which they are dropped: the long ones, longest
-   * first, and then the others. Among equals the last is dropped first, because the newest member
+   * Returns the members' indexes in the order in which they are dropped: first the members that are longer than {@link #LONG_MEMBER}, longest first, and then the others. If members rank equally, the last of them is dropped first, because the newest member
    * leads the list.
    */
   private static List<Integer> orderOfLeaving(List<String> members) {

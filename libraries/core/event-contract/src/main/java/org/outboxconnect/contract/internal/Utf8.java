@@ -16,7 +16,7 @@ public final class Utf8 {
 
   /**
    * The size above which bytes are validated before they are decoded. Decoding first is faster for
-   * text, but would need several times the size of binary data.
+   * text, but if the bytes are binary data, it would need several times their size in memory.
    */
   private static final int VALIDATE_FIRST_BYTES = 1 << 20;
 
@@ -41,7 +41,7 @@ public final class Utf8 {
       if (!Character.isSurrogate(c)) {
         bytes++;
       } else if (isPair(text, i)) {
-        bytes++; // 4 bytes of 2 chars
+        bytes++; // A surrogate pair is 2 chars, and takes 4 bytes in total.
         i++;
       } else {
         bytes--;

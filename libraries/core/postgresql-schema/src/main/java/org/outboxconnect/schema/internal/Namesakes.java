@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * The objects in one schema that have one of our names, whether they are ours or the user's.
+ * The objects in one schema whose names the migrations of Outbox Connect use, whether those migrations or the user created them.
  *
  * @param installed the version of the part, the outbox or the inbox, in that schema; 0 for none
  */
@@ -72,7 +72,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   private boolean isOurs(SchemaObject object) {
-    if (installed == 0) { // routines and a view remain after a tool has dropped all tables
+    if (installed == 0) { // Only leftovers can be ours: routines and a view survive if a tool drops all tables.
       return (object.isRoutine() || object.kind() == SchemaObject.Kind.VIEW)
           && SchemaHistory.knows(object);
     }

@@ -11,7 +11,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
  * A polling relay that holds buckets of an outbox, as any role can see it in {@code pg_locks}.
  *
  * @param application the name of its database session
- * @param buckets how many of the 64 it holds
+ * @param buckets how many of the outbox's 64 buckets it holds
  */
 public record RelayInstance(String application, int buckets) {
 
@@ -28,7 +28,7 @@ public record RelayInstance(String application, int buckets) {
         GROUP BY pid, activity.application_name ORDER BY 1)
       """;
 
-  /** The SQL of a column for {@link #read}, given an expression for the outbox's OID. */
+  /** Returns an SQL expression that lists the relays of an outbox, given an expression for the outbox's OID. Select it as a column, and parse that column with {@link #read}. */
   public static String column(String oid) {
     return HOLDERS.formatted(oid);
   }

@@ -35,7 +35,7 @@ public record SchemaHistory(List<Migration> migrations) {
     return new SchemaHistory(List.copyOf(migrations));
   }
 
-  /** Whether some migration of either part creates such an object. */
+  /** Whether some migration of the outbox or the inbox creates such an object. */
   public static boolean knows(SchemaObject object) {
     return Stream.of(OUTBOX, INBOX)
         .flatMap(history -> history.created().stream())

@@ -9,8 +9,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
- * The publications that include every new table of a schema. A subscriber stops at the first change
- * of a table that it lacks, and then receives no other table either.
+ * Finds the publications that include every new table of a schema, and warns about them before a migration creates tables. The warning is needed because a logical replication subscriber stops at the first change of a table that it lacks, and then receives no changes of other tables either.
  */
 public final class WidePublications {
 
@@ -42,7 +41,7 @@ public final class WidePublications {
   }
 
   /**
-   * The warning that precedes the missing migrations, if one of them would reach a subscriber.
+   * Returns the warning to show before the missing migrations are applied, if they create a table that a publication would include.
    *
    * @param installed the version that the schema has; 0 for none
    */

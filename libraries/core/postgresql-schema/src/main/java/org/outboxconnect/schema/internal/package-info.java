@@ -1,4 +1,4 @@
-/** What outboxctl, the monitor and the starter share about the schema. Not API. */
+/** Code about the PostgreSQL schema that outboxctl, the monitor and the Spring Boot starter share. Not public API. */
 @NullMarked
 package org.outboxconnect.schema.internal;
 

@@ -22,7 +22,7 @@ record Definition(
   private static final String NUMBER = " BIGINT NOT NULL";
   private static final String INTEGER = " INTEGER NOT NULL";
 
-  /** The tables that each version adds. Version 3 adds no table, only the two columns and the index that {@link Lanes} describes. */
+  /** Returns the tables that each version of an outbox's schema adds, starting with version 1. Version 3 adds no table, only the two columns and the index that {@link Lanes} describes. */
   static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
     String history = "history " + dialect.longTextType();
     return List.of(

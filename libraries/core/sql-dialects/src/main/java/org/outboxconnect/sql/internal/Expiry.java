@@ -14,11 +14,9 @@ public final class Expiry {
 
   private Expiry() {}
 
-  /** Deletes the events that were published longer ago than the retention, until interrupted. */
+  /** Deletes the events that were published longer ago than the retention. It stops early if the thread is interrupted. */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // Delete the parked rows whose event is published or gone. A relay that stops between marking
-    // and unparking leaves such rows. This comes first, because this query fails if the table is
-    // not an outbox.
+    // Delete the parked rows whose event is published or gone. A relay leaves such a row if it stops after marking an event as published, but before deleting the event's parked row. This step comes first as a safeguard: its query fails if the table is not an outbox, so nothing is deleted from such a table.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
@@ -62,8 +60,7 @@ public final class Expiry {
   }
 
   /**
-   * Deletes up to {@code limit} of the messages that were received before a time. Their dead
-   * letters are deleted first, so that none is applied twice.
+   * Deletes up to {@code limit} of the messages that were received before a time. The dead letters of these messages are deleted first. If a dead letter outlived its inbox row, a retry could apply the message a second time.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
     record Received(String consumer, String id) {}

@@ -23,8 +23,7 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * A client for one cluster's REST API. It uses the worker that answered last, and fails over to the
- * next one. Not thread-safe.
+ * A client for the REST API of one Kafka Connect cluster. It uses the worker that answered last, and fails over to the next worker if that worker is unreachable or reports a server error. Not thread-safe.
  *
  * <p>Redirects are not followed: workers forward requests among themselves, and a response must not
  * be able to send the password elsewhere.
@@ -91,7 +90,7 @@ public final class RestClient {
     return exchange(request.build(), MAX_COMMAND_BYTES, time);
   }
 
-  /** Tells whether this {@code host:port} is configured. */
+  /** Tells whether this {@code host:port} is one of the configured workers. */
   public boolean knows(String worker) {
     return workers.stream().map(URI::getAuthority).anyMatch(worker::equals);
   }
@@ -129,8 +128,7 @@ public final class RestClient {
   }
 
   /**
-   * The URL of the worker that answered last. It contains no login, because the configuration
-   * allows none.
+   * The URL of the worker that answered last. It contains no login, because the configuration does not allow a login in a worker's URL.
    */
   public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");

@@ -17,7 +17,7 @@ import org.outboxconnect.contract.internal.TopicNaming;
 /**
  * What the settings of a connector mean, with the defaults of its class.
  *
- * @param settings may contain secrets, and references that only a worker can resolve
+ * @param settings the connector's settings. They may contain secrets, and references to config providers, which only a Kafka Connect worker can resolve
  */
 public record ConnectorModel(Map<String, String> settings) {
 
@@ -206,19 +206,19 @@ public record ConnectorModel(Map<String, String> settings) {
     }
   }
 
-  /** What the guard does with an invalid event: {@code fail}, {@code quarantine} or {@code park}. */
+  /** What the SMT {@code OutboxGuard} does with an invalid event: {@code fail}, {@code quarantine} or {@code park}. */
   public String onViolation() {
     return transform("OutboxGuard")
         .map(guard -> guard.setting("on.violation", "fail"))
         .orElse("fail");
   }
 
-  /** Whether the policy is {@code park}. */
+  /** Whether the policy for invalid events ({@link #onViolation}) is {@code park}. */
   public boolean parks() {
     return onViolation().equals("park");
   }
 
-  /** Why a connector that reads a slot cannot use the policy {@code park}, as a clause. */
+  /** Why a connector that reads a slot cannot use the policy {@code park}, as a clause for a message; empty if it can use that policy. */
   public Optional<String> parkingObstacle() {
     return new Routing(this).parkingObstacle();
   }
@@ -228,7 +228,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return new Routing(this).hasOnlyKnownSmts();
   }
 
-  /** Whether each record has the topic and the value that the guard expects. */
+  /** Whether the settings ensure that each record reaches Kafka with the topic and the value that {@code OutboxGuard} assumes when it validates the event. */
   public boolean isPredictable() {
     return new Routing(this).isPredictable();
   }

@@ -1,8 +1,7 @@
 package org.outboxconnect.contract.internal.postgresql;
 
 /**
- * Finds the schema of an outbox, and distinguishes it from a schema in which a user has used the
- * same names.
+ * Finds the schema of an outbox, and distinguishes it from a schema in which a user's own objects have the same names as those of Outbox Connect.
  */
 public final class Installations {
 
@@ -22,8 +21,7 @@ public final class Installations {
   private Installations() {}
 
   /**
-   * Returns the words with which a hint names one of the installation's roles, such as its {@code
-   * relay}.
+   * Returns a phrase that tells the reader of an error message how to look up one of the installation's roles. The purpose, such as {@code relay}, selects the role.
    */
   public static String role(String purpose) {
     return "the role that `%sSELECT outbox_role('%s')` returns"

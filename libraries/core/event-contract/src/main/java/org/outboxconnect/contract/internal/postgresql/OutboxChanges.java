@@ -17,10 +17,10 @@ public final class OutboxChanges {
       List.of("id", "aggregate_type", "aggregate_id", "event_type", "payload", "headers");
 
   private static final String PREFIX = "outbox.";
-  private static final int MAX_PREFIX = 200; // longer than that of any table
+  private static final int MAX_PREFIX = 200; // longer than the message prefix of any outbox
 
   /**
-   * Tests whether a table is an adopted table, or an archive of one. An adopted table is an application's own table with a trigger that forwards each insert to an outbox, so its events arrive through that outbox. An archive is recognized only if the publication covers all tables. Such a publication has no column lists, so the changes of an outbox include its column {@code position}, while those of an archive do not.
+   * Tests whether a table is an adopted table, or an archive of one. An adopted table is an application's own table with a trigger that forwards each insert to an outbox, so its events arrive through that outbox. An archive is a table with the same event columns, but without the outbox's column {@code position}. It is recognized only if the publication covers all tables. Such a publication has no column lists, so the changes of an outbox include its column {@code position}, while those of an archive do not.
    */
   private static final String ADOPTED =
       """

@@ -22,8 +22,7 @@ public final class SessionSettings {
   private static final String SINCE_17 = "transaction_timeout";
 
   /**
-   * The settings of every connection: READ COMMITTED, and no timeout that could end the work. That
-   * matters for a WAL sender too, which decodes each transaction inside a transaction of its own.
+   * The settings of every connection: READ COMMITTED, and no timeout that could end the work. The timeouts matter for a replication connection too, because its WAL sender opens a transaction of its own to decode each transaction.
    */
   public static final SessionSettings BASE =
       new SessionSettings(Map.of())
@@ -68,10 +67,9 @@ public final class SessionSettings {
   }
 
   /**
-   * Applies the settings that the connection's startup options have not set. Behind a pooler it
-   * sets none, because they would stay in a session that an application uses next.
+   * Applies the settings that the connection's startup options have not set. Behind a connection pooler it applies no settings, because they would stay in a server session that an application uses next.
    *
-   * @param announcedPid the process ID that the driver received at login; a pooler invents one
+   * @param announcedPid the process ID that the driver received at login. A pooler invents this ID, so a mismatch with the backend's real ID reveals the pooler
    */
   public void applyUnlessPooled(Connection connection, int announcedPid) throws SQLException {
     run(

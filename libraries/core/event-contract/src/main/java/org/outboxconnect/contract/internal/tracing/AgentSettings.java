@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Reads the Java agent's {@code otel.instrumentation.*} settings.
+ * Reads the {@code otel.instrumentation.*} settings of OpenTelemetry's Java agent.
  *
  * @param global the agent's {@code OpenTelemetry}
  */
 record AgentSettings(ApiCopy api, Object global) {
 
-  /** The names of the agent's instrumentation of Kafka. The first one that is set decides. */
+  /** The names under which the agent's instrumentation of Kafka can be configured. The first name whose {@code enabled} setting is present decides whether that instrumentation is on. */
   private static final List<String> KAFKA = List.of("kafka-clients", "kafka-clients-0.11", "kafka");
 
   /** Whether the agent adds headers to the records of a {@code KafkaProducer}. */

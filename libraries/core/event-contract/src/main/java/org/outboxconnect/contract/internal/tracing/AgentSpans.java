@@ -6,7 +6,7 @@ import static org.outboxconnect.contract.internal.tracing.ApiCopy.run;
 import java.lang.reflect.Method;
 import java.util.Map;
 
-/** Creates spans with the Java agent's tracer. Thread-safe. */
+/** Creates spans with the tracer of OpenTelemetry's Java agent. Thread-safe. */
 public final class AgentSpans {
 
   private final Contexts contexts;

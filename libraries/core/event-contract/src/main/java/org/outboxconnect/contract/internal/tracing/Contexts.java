@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between headers and the contexts of one copy of OpenTelemetry's API. Thread-safe. Its
+ * Converts between record headers and OpenTelemetry's contexts. An instance works with one {@link ApiCopy}, which is either the application's copy of OpenTelemetry's API or the Java agent's. Thread-safe. Its
  * methods throw {@link IllegalStateException} if that API fails.
  */
 public final class Contexts {
@@ -24,8 +24,7 @@ public final class Contexts {
   }
 
   /**
-   * The headers that a propagator has injected. It is a class of its own, because a proxy gets its
-   * arguments without their generic types.
+   * The headers that a propagator has injected. The map is wrapped in this record because the proxy that fills it receives its arguments as plain objects. A cast to a generic map would be unchecked.
    */
   private record Collected(Map<String, String> headers) {}
 
@@ -43,7 +42,7 @@ public final class Contexts {
   /**
    * Looks up every class and method of the API that this class calls.
    *
-   * @throws ClassNotFoundException if there is no such copy
+   * @throws ClassNotFoundException if that copy of the API is not on the class path
    */
   public Contexts(ApiCopy api) throws ReflectiveOperationException {
     Class<?> context = api.type("context.Context");

@@ -71,8 +71,7 @@ public final class JavaAgent {
   }
 
   /**
-   * Returns a context in which the agent starts no spans. An agent that cannot suppress them, such
-   * as 2.5.0, gets the root context, so that they at least join no trace of the application.
+   * Returns a context in which the agent starts no spans. If the agent cannot suppress spans, as in version 2.5.0, it returns the root context instead. The spans are then still created, but they do not join a trace of the application.
    */
   private static Object suppressing(ApiCopy api, Contexts contexts)
       throws ReflectiveOperationException {
@@ -81,13 +80,13 @@ public final class JavaAgent {
       try {
         return suppressing(api.type(name), contexts);
       } catch (ClassNotFoundException otherVersion) {
-        // The class has moved between versions of the agent.
+        // Try the next name. The class has moved between versions of the agent.
       }
     }
     return contexts.root();
   }
 
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // The body does not use the scope, which only needs closing.
   private static Object suppressing(Class<?> switches, Contexts contexts)
       throws ReflectiveOperationException {
     AtomicReference<Object> context = new AtomicReference<>();

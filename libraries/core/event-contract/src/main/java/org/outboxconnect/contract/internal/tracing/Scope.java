@@ -1,6 +1,6 @@
 package org.outboxconnect.contract.internal.tracing;
 
-/** A context that is current on one thread until it is closed. */
+/** Keeps a trace context current on one thread until the scope is closed. */
 @FunctionalInterface
 public interface Scope extends AutoCloseable {
 

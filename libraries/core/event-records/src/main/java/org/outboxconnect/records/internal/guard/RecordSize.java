@@ -16,7 +16,7 @@ import org.outboxconnect.records.internal.row.OutboxRow;
  */
 public final class RecordSize {
 
-  private static final int LONGEST_CHARACTER = 3; // bytes per Java char; a pair takes 4
+  private static final int LONGEST_CHARACTER = 3; // most UTF-8 bytes per Java char; a surrogate pair takes 4
 
   /**
    * An upper bound for the names of the headers that every record has, plus the value of createdAt.
@@ -54,7 +54,7 @@ public final class RecordSize {
         + valueBytes
         + given.sum((name, value) -> headers.replaces(name) ? 0 : of(name, value))
         + added[0]
-        + of(HeaderNames.ID, row.text(Column.ID)); // EventRouter adds it
+        + of(HeaderNames.ID, row.text(Column.ID)); // Debezium's EventRouter adds the header id.
   }
 
   /** The size of all these headers. */
@@ -62,7 +62,7 @@ public final class RecordSize {
     return headers.sum(RecordSize::of);
   }
 
-  /** The size of one header. The header {@link PayloadFormat#MARKER} counts as 0, because the converter removes it. */
+  /** The size of one header. The header {@link PayloadFormat#MARKER} counts as 0, because {@code OutboxConverter} removes it before the record is sent. */
   private static long of(String name, @Nullable Object value) {
     return name.equals(PayloadFormat.MARKER)
         ? 0

@@ -24,7 +24,7 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * The rules that a row must satisfy so that EventRouter, the converters, the producer and the
+ * The rules that a row must satisfy so that Debezium's EventRouter, the converters, the producer and the
  * broker accept it. It caches the topics that it has accepted; see {@link TopicNames} for thread
  * safety.
  */
@@ -67,8 +67,7 @@ public final class RowRules {
   /**
    * Checks that the listed types and the topic pattern give valid topics.
    *
-   * @throws ConfigException if a listed type, or a pattern without a type, can have no topic, or if
-   *     two listed types can't both have one
+   * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a constant name that is unusable, or if the topics of two listed types collide because Kafka treats dots and underscores as equal
    */
   public void requireTopics(String typesKey, String patternKey) {
     Map<String, String> typesByName = new HashMap<>();
@@ -222,9 +221,7 @@ public final class RowRules {
   }
 
   /**
-   * Describes an aggregate type that is not listed. The message names the topic, because that may
-   * not have been created. The type's length is checked separately, because a pattern without the
-   * type gives a valid topic for a type of any length.
+   * Describes an aggregate type that is not listed. The message names the topic, because that topic may not have been created yet. The type is quoted only if both it and its topic are short enough. The type's length needs its own check, because a pattern without the type's placeholder gives a valid topic for a type of any length.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);

@@ -42,7 +42,7 @@ public enum Rule {
     this.hint = hint;
   }
 
-  /** The remedy other than quarantining the event, for the hint in brackets. */
+  /** Says how to fix a violation, apart from quarantining the event. Error messages show this text as their hint. */
   public String hint() {
     return hint;
   }

@@ -24,7 +24,7 @@ final class TopicNames {
     this.reserved = reserved;
   }
 
-  /** The topic of a type whose topic was {@link #keep kept}, null for others. */
+  /** Returns the topic that {@link #keep} has cached for this aggregate type, or null if none is cached. */
   @Nullable String keptFor(String aggregateType) {
     return topicsByType.get(aggregateType);
   }
@@ -56,7 +56,7 @@ final class TopicNames {
         : null;
   }
 
-  /** The topic in use that keeps Kafka from creating this one, or null. Can block. */
+  /** Returns the topic in use whose name collides with the given name, so that Kafka cannot create the given topic. Returns null if there is no collision. This method can block, because it may ask Kafka for its topics. */
   @Nullable String rivalOf(String topic) {
     String other = topicsByMetricName.get(Topics.metricName(topic));
     if (other == null) {

@@ -11,8 +11,7 @@ package org.outboxconnect.records.internal.guard;
 public record Violation(Rule rule, String reason, String topic, String hint) {
 
   /**
-   * The violation for a binary payload or a tombstone without {@code OutboxConverter}. Another
-   * converter would publish its stored text.
+   * The violation for a binary payload or a tombstone if the connector does not use {@code OutboxConverter}. Any other converter would publish the encoded text of the column {@code payload} instead of the real value.
    */
   public static final Violation NOT_CARRIED =
       new Violation(

@@ -39,7 +39,7 @@ public final class CloudEvents {
   /**
    * Adds the attributes to an event's other headers.
    *
-   * @param contentType null if the value has none
+   * @param contentType the content type of the record's value; null if it has no content type
    */
   static void addTo(
       HeaderTexts texts, String source, String aggregateId, @Nullable String contentType) {
@@ -57,7 +57,7 @@ public final class CloudEvents {
     copy(texts, HeaderNames.EVENT_TYPE, "ce_type");
     copy(texts, HeaderNames.CREATED_AT, "ce_time");
     if (texts.get(HeaderNames.TRACEPARENT) != null) {
-      texts.remove("ce_tracestate"); // it belongs to the traceparent that is replaced
+      texts.remove("ce_tracestate"); // It belongs to the old ce_traceparent, which is replaced.
       copy(texts, HeaderNames.TRACEPARENT, "ce_traceparent");
       copy(texts, HeaderNames.TRACESTATE, "ce_tracestate");
     }
@@ -79,7 +79,7 @@ public final class CloudEvents {
    */
   private static boolean isAttribute(String name, String text) {
     return switch (name) {
-      case "", "data", "datacontenttype" -> false; // the record's value and its content-type
+      case "", "data", "datacontenttype" -> false; // The record's value and the header content-type carry these.
       case "time" -> isTime(text);
       case "dataschema" -> isUri(text) && URI.create(text).isAbsolute();
       default -> name.chars().allMatch(c -> (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'));

@@ -16,7 +16,7 @@ import org.outboxconnect.contract.internal.HeaderNames;
  * @param included the members of the JSON column {@code headers} that are sent, by the header names under which they go out; empty means all
  * @param excluded the members that are dropped, named in the same way, whatever {@code included} says
  * @param createdAt whether the header createdAt is written
- * @param cloudEventsSource the attribute {@code source}; empty for no CloudEvents headers
+ * @param cloudEventsSource the value of the CloudEvents attribute {@code source}; if it is empty, no CloudEvents headers are written
  */
 public record HeaderSelection(
     Set<String> included, Set<String> excluded, boolean createdAt, String cloudEventsSource) {

@@ -15,7 +15,7 @@ import org.outboxconnect.contract.internal.Tracestate;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
-/** The headers that one outbox row gives its record, each name once, all values text. */
+/** The record headers that are derived from one outbox row. Each name occurs once, and all values are text. */
 public final class HeaderSet {
 
   private static final DateTimeFormatter MICROSECONDS =
@@ -83,8 +83,7 @@ public final class HeaderSet {
   }
 
   /**
-   * Keeps the content type of a binary payload unless it is excluded. An include list that was
-   * written for JSON events would otherwise drop it.
+   * Keeps the content type of a binary payload unless it is excluded. Without this step, a list in {@code headers.include} that was written for JSON events would drop the content type.
    */
   private void keepContentTypeOfBytes() {
     if (format == PayloadFormat.BYTES
@@ -103,7 +102,7 @@ public final class HeaderSet {
   /**
    * Validates the columns {@code headers} and {@code created_at} as {@link #of} does, without building the headers.
    *
-   * @throws InvalidHeadersException as {@code of}
+   * @throws InvalidHeadersException in the same cases as {@code of}
    */
   public static void check(OutboxRow row, HeaderSelection selection) {
     readMembers(
@@ -118,7 +117,7 @@ public final class HeaderSet {
     }
   }
 
-  /** The format that the text of a column {@code headers} names. */
+  /** Returns the payload's format, which is recorded in a member of the JSON column {@code headers}. */
   public static PayloadFormat formatOf(@Nullable String headers) {
     return PayloadFormat.named(member(headers, PayloadFormat.MARKER));
   }
@@ -140,7 +139,7 @@ public final class HeaderSet {
             }
           });
     } catch (JsonSyntaxException e) {
-      return null; // the rule for headers rejects the event
+      return null; // A separate check of the headers rejects an event with malformed JSON.
     }
     return found[0];
   }
@@ -151,8 +150,7 @@ public final class HeaderSet {
   }
 
   /**
-   * The W3C header that was dropped because it is invalid or none of it fits its limits; null if
-   * none was. Dropping {@code traceparent} also drops {@code tracestate}.
+   * The W3C header that was dropped because it is invalid, or because no part of it fits within its size limit; null if no header was dropped. Dropping {@code traceparent} also drops {@code tracestate}.
    */
   public @Nullable String droppedTraceHeader() {
     return droppedTraceHeader;
@@ -194,7 +192,7 @@ public final class HeaderSet {
     switch (member) {
       case ADOPTED_ID -> adoptedId = text;
       case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
-      case Envelope.OWN_EVENT_ID -> originalId = text; // wins over ORIGINAL_ID, also in a replay's copy
+      case Envelope.OWN_EVENT_ID -> originalId = text; // The application's own eventId overrides ORIGINAL_ID, even in a replayed event.
 
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}
@@ -217,7 +215,7 @@ public final class HeaderSet {
     }
     refuseUnsendable(name, row, selection);
     if (name.equals(member) || texts.get(name) == null) {
-      texts.put(name, text); // the W3C spelling wins over others
+      texts.put(name, text); // If members differ only in case, the lowercase W3C name wins.
     }
   }
 

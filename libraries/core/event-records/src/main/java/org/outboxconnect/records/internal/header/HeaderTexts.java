@@ -7,8 +7,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Header values by name, in insertion order. Nearly every row has only a few, which two arrays hold
- * at a third of a map's cost; an index map is added when there are many. Used on one thread for one
+ * Header values by name, in insertion order. Nearly every row has only a few headers, so they are kept in two arrays, which cost a third as much as a map. If there are many headers, a map from name to array index is added. Used on one thread for one
  * row.
  */
 final class HeaderTexts {
@@ -18,7 +17,7 @@ final class HeaderTexts {
   private @Nullable String[] names = new String[FEW];
   private @Nullable String[] texts = new String[FEW]; // null where the header was removed
   private int size;
-  private @Nullable Map<String, Integer> places; // once there are more than a few
+  private @Nullable Map<String, Integer> places; // each name's array index; null until size exceeds FEW
 
   @Nullable String get(String name) {
     int place = placeOf(name);
@@ -28,7 +27,7 @@ final class HeaderTexts {
   /** Sets or replaces a text. */
   void put(String name, String text) {
     int known = placeOf(name);
-    int place = known < 0 ? append(name) : known; // may replace the arrays
+    int place = known < 0 ? append(name) : known; // append may replace texts, so call it first
     texts[place] = text;
   }
 

@@ -4,10 +4,9 @@ import java.util.BitSet;
 
 /**
  * Walks over one JSON text left to right, without building a tree. Nested values are checked and
- * handed out as the text that they have. Used on one thread for one text.
+ * returned as their original JSON text. Used on one thread for one text.
  *
- * <p>This parser exists because the plugin jar brings no other jar along, and every event passes
- * through it. Its tests compare it with Jackson
+ * <p>No JSON library is used, for two reasons: the plugin jar must not bring other jars along, and the parser must be cheap, because every event passes through it. Its tests compare it with Jackson
  * (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
  */
 public final class JsonCursor {
@@ -91,7 +90,7 @@ public final class JsonCursor {
    * the task's stack.
    */
   private void skipNested() throws JsonSyntaxException {
-    BitSet objects = new BitSet(); // by depth: an object, otherwise an array
+    BitSet objects = new BitSet(); // one bit per depth: set for an object, clear for an array
     int depth = 0;
     do {
       if (peek() == '{' || peek() == '[') {

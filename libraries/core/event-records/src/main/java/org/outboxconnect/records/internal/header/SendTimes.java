@@ -8,11 +8,11 @@ import org.outboxconnect.contract.internal.Envelope;
 /**
  * Decides for how long a record from {@code OutboxProducer} keeps the time of its send as its timestamp, if the application gave it no timestamp. A record that is delivered later gets the relay's current time instead. Kafka's retention counts from the timestamp, so Kafka could delete a late record at once if it kept the old time.
  *
- * @param maxAgeMillis -1 for no limit
+ * @param maxAgeMillis how long a record keeps the time of its send; -1 for no limit
  */
 public record SendTimes(long maxAgeMillis) {
 
-  /** The expiry of a timestamp that always stays. */
+  /** The {@link #expiry} of a timestamp that is never replaced. */
   public static final long NEVER = Long.MAX_VALUE;
 
   /** The Connect header that carries the {@link #expiry} from the CDC task to the SMTs. */
@@ -48,9 +48,9 @@ public record SendTimes(long maxAgeMillis) {
   }
 
   /**
-   * The epoch milliseconds after which the relay's time replaces the record's.
+   * Returns the time, in epoch milliseconds, after which the relay's current time replaces the record's timestamp.
    *
-   * @param headers the column, which may be malformed
+   * @param headers the text of the JSON column {@code headers}, which may be malformed
    */
   public long expiry(Envelope.@Nullable Original original, @Nullable String headers) {
     if (original == null || maxAgeMillis < 0 || maxAgeMillis > NEVER - original.timestamp()) {
@@ -61,14 +61,13 @@ public record SendTimes(long maxAgeMillis) {
         : NEVER;
   }
 
-  /** The timestamp to send now; null stands for the present. */
+  /** Returns the record's original timestamp, or null if that has expired. Null means that the record gets the current time. */
   public static @Nullable Long timestamp(Envelope.Original original, long expiry) {
     return System.currentTimeMillis() > expiry ? null : original.timestamp();
   }
 
   /**
-   * The timestamp to send now for a record of the CDC task, whose headers carry the expiry. Null
-   * stands for the present.
+   * The timestamp to send now for a record of the CDC task, whose headers carry the expiry. Null means that the record gets the current time.
    */
   public static @Nullable Long timestamp(Envelope.Original original, PriorHeaders noted) {
     return timestamp(

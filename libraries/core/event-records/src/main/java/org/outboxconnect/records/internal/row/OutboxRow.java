@@ -3,7 +3,7 @@ package org.outboxconnect.records.internal.row;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One outbox row, from either relay. Its {@code toString} names the event for messages, and
+ * One outbox row, as the CDC relay or the polling relay has read it. Its {@code toString} names the event for messages, and
  * contains none of its content.
  */
 public interface OutboxRow {
@@ -34,6 +34,6 @@ public interface OutboxRow {
   /** The event's id, for messages. */
   String id();
 
-  /** The topic to show in messages when the event cannot have its own. */
+  /** The topic to show in messages if no valid topic name can be derived for the event. */
   String topic();
 }

@@ -1,4 +1,4 @@
-/** An outbox row, from either relay. */
+/** An outbox row, as the CDC relay or the polling relay has read it. */
 @NullMarked
 package org.outboxconnect.records.internal.row;
 

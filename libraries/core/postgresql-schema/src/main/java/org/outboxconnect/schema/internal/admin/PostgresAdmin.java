@@ -22,7 +22,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Administers the installation on the search path, or else the only one in the database. */
+/** Administers the installation on the search path. If the search path has no installation, it administers the only installation in the database. */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
   /** The hint for a registry without rows. */
@@ -43,7 +43,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
   /**
    * Builds the statement that gives a renamed schema its former name again. The migrations write
-   * the schema's name into the functions, so a declaration in one of them shows that name.
+   * the schema's name into the functions, so the former name can be read from a variable declaration in {@code outbox_read_status}.
    */
   private static final String RENAME_BACK =
       """
@@ -91,13 +91,13 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     return work.apply(new SqlAdmin(new SqlDatabase(pool, timeout)).outbox(table));
   }
 
-  /** Whether the installation has a registry, and lacks a later outbox migration. */
+  /** Whether the installation is recent enough to have {@code outbox_registry}, but still lacks at least one outbox migration. */
   public boolean isOutdated() {
     return database.call(() -> database.locate("outbox_registry")).isPresent()
         && new PostgresOutboxAdmin(database, "outbox").installation().isPresent();
   }
 
-  /** Whether the functions cannot use some of their tables, which belong to another role. */
+  /** Whether some of the outbox's tables belong to another role than its functions, so that the functions cannot use those tables. */
   public boolean hasSplitOwners() throws SQLException {
     String[] tables =
         SchemaHistory.OUTBOX.created().stream()
@@ -132,7 +132,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     if (database.call(() -> database.locate("outbox_registry")).isEmpty()) {
       if (database
           .call(() -> database.locate("outbox_marks"))
-          .isPresent()) { // every version has outbox_marks
+          .isPresent()) { // outbox_marks without a registry means an old version
         throw PostgresClient.refused("The outbox has an older version", "run `outboxctl install`");
       }
       return List.of();

@@ -60,7 +60,7 @@ public class PostgresClient implements AutoCloseable {
   public Connection connection() throws SQLException {
     if (connection == null || connection.isClosed()) {
       connection = source.getConnection();
-      if (source instanceof UrlDataSource) { // a pool's connections stay as they are
+      if (source instanceof UrlDataSource) { // Do not change the timeout of a pooled connection.
         connection.setNetworkTimeout(Runnable::run, (int) timeout.multipliedBy(2).toMillis());
       }
     }
@@ -69,7 +69,7 @@ public class PostgresClient implements AutoCloseable {
 
   /**
    * Runs statements, and translates their failure. The message has only the error's first line,
-   * because the others can quote a row. The original exception is kept as the cause.
+   * because the other lines can quote a row. The original exception is kept as the cause.
    */
   <T> T call(Work<T> work) {
     try {
@@ -107,12 +107,12 @@ public class PostgresClient implements AutoCloseable {
         table);
   }
 
-  /** The schemas that have our table with this name, or the one of {@code --schema}. */
+  /** Returns the schemas that have a table of Outbox Connect with this name. If the client was created with a schema, as with outboxctl's option {@code --schema}, only that schema is searched. */
   public List<String> schemasWith(String table) throws SQLException {
     return findOurs(table).stream().map(Found::schema).toList();
   }
 
-  /** Whether the search path finds a table or view with this name, and it is ours. */
+  /** Whether the search path finds a table or view with this name, and a migration of Outbox Connect has created it. */
   public boolean hasOur(String table) throws SQLException {
     return findOurs(table).stream().anyMatch(Found::visible);
   }

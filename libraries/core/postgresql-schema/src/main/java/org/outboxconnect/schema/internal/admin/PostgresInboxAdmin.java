@@ -13,18 +13,17 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.InboxAdmin;
 
-/** The inbox and the tables of its consumers. {@link #isInstalled} puts them on the search path. */
+/** Administers the inbox and the tables of its consumers in PostgreSQL. {@link #isInstalled} puts their schema on the search path. */
 public final class PostgresInboxAdmin extends PostgresInstallable implements InboxAdmin {
 
   /**
    * The maximum number of dead letters that are counted. It applies to each consumer, so that the
-   * dead letters of one cannot hide those of another.
+   * dead letters of one consumer cannot hide those of another.
    */
   private static final int MAX_COUNTED = 100_000;
 
   /**
-   * Counts the dead letters of each consumer. It steps from consumer to consumer along the primary
-   * key.
+   * Counts the dead letters of each consumer. It finds the consumers by skipping from one name to the next in the primary key's index, so that it need not read every row.
    */
   private static final String BACKLOGS =
       """

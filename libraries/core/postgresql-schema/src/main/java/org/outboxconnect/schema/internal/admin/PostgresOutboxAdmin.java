@@ -28,8 +28,7 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   /**
-   * Counts the unpublished rows. Under CDC, that includes retained rows that are delivered but not
-   * yet marked.
+   * Counts the unpublished rows. Under CDC, that includes retained rows that are delivered, but whose {@code published_at} housekeeping has not set yet.
    */
   @Override
   public long undelivered() {

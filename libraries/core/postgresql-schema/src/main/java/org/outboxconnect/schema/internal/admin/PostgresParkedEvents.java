@@ -106,7 +106,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   /**
    * Whether {@code outbox_held} may have rows. It checks the table's size, which needs no
-   * privilege, because roles from an earlier admin/1_roles.sql lack the privilege to read it.
+   * privilege, instead of querying the table. Roles that an earlier version of admin/1_roles.sql created lack the privilege to read the table.
    */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")
@@ -114,8 +114,7 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Finds an event among the held ones, or else in the outbox table. The held copy comes first,
-   * because a transient event has no row.
+   * Finds an event in {@code outbox_held} or, if it is not there, in the outbox table. {@code outbox_held} is searched first, because a transient event has no row in the outbox table.
    */
   private <T> Optional<T> find(
       String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {

@@ -20,7 +20,7 @@ import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
- * Reads pending events through a cursor, and changes them in batches that all belong to one transaction, so that a
+ * Reads and changes an outbox's pending events, which are the stored events that a relay has yet to deliver. It reads them through a cursor, and changes them in batches that all belong to one transaction, so that a
  * relay sees all changes at once.
  */
 record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
@@ -30,7 +30,7 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private static final int BATCH_CHARACTERS = 2_000_000;
 
   /**
-   * The fetch size for events with their content. It is small, because each can have a megabyte.
+   * The fetch size for events with their content. It is small, because each event can be as large as a megabyte.
    */
   private static final int FETCHED_CONTENTS = 32;
 

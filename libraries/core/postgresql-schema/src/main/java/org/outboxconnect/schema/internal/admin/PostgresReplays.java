@@ -113,7 +113,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Counts the discarded events that match a selection. Discarded events are recorded from V17 on.
+   * Counts the discarded events that match a selection. Discarded events are recorded only from migration V17 on, so the count is 0 for an older schema.
    */
   private long discarded(@Nullable Object[] events) throws SQLException {
     @Nullable Object[] byTheirIds = events.clone();
@@ -163,7 +163,7 @@ public record PostgresReplays(PostgresClient database, String table) implements 
     }
   }
 
-  /** Whether {@code outbox_replays} has the column {@code rate}, as it does from V19 on. */
+  /** Whether {@code outbox_replays} has the column {@code rate}, which migration V19 adds. */
   private boolean hasRate() throws SQLException {
     return database.holds(
         "SELECT true FROM pg_attribute WHERE attrelid = 'outbox_replays'::regclass AND attname = 'rate'");

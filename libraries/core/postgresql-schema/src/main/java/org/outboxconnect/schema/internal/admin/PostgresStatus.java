@@ -19,7 +19,7 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Reads an outbox's row of {@code outbox_status}, in any version and with the monitor's privileges.
+ * Reads an outbox's row of {@code outbox_status}, in any version of the schema. The privileges of the monitor's role are enough.
  */
 public record PostgresStatus(PostgresClient database, String table) {
 
@@ -64,7 +64,7 @@ public record PostgresStatus(PostgresClient database, String table) {
 
   /**
    * Returns a row if {@code outbox_first_waiting} may be called. Any role can create a function
-   * with this name, so it must have the outbox's owner.
+   * with this name, so the function is trusted only if it has the same owner as the outbox.
    */
   private static final String HAS_FIRST_WAITING =
       """
@@ -169,7 +169,7 @@ public record PostgresStatus(PostgresClient database, String table) {
               .formatted(function),
           table);
     }
-    return mayRead(home + ".outbox_held", "outbox_table") // before V25
+    return mayRead(home + ".outbox_held", "outbox_table") // Before migration V25, there is no outbox_count_held.
         ? database.number(
             "SELECT count(*) FROM (SELECT FROM %s.outbox_held WHERE outbox_table = ?::regclass LIMIT 100000) AS held"
                 .formatted(home),
