@@ -55,7 +55,7 @@ record ConnectorFile(
       throw new UnreadableConnectorException(
           "Cannot read the connector: invalid JSON at " + place, FORM);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // impossible for a string
+      throw new UncheckedIOException(e); // Reading from a string cannot cause an I/O error.
     }
   }
 

@@ -34,8 +34,7 @@ final class KeyRules {
           "column.blacklist", "column.exclude.list");
 
   /**
-   * The keys that locate the database. The polling connector requires either the first three or the
-   * last.
+   * The keys that locate the database. The polling connector requires either {@code database.url}, or all of the other three keys.
    */
   private static final Set<String> ADDRESS_KEYS =
       Set.of("database.hostname", "database.dbname", "database.user", "database.url");

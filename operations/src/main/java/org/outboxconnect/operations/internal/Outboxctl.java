@@ -74,7 +74,7 @@ public final class Outboxctl extends RootCommand {
       return;
     }
     Locale.setDefault(Locale.ROOT);
-    // Commands report failures themselves. -D options can turn the libraries' logs back on.
+    // Turn off the logs of the libraries, because the commands report failures themselves. A user can turn the logs back on with -D options.
     System.getProperties().putIfAbsent("org.slf4j.simpleLogger.defaultLogLevel", "off");
     if (System.getProperty("java.util.logging.config.file") == null) {
       LogManager.getLogManager().reset();

@@ -125,7 +125,7 @@ final class Apis {
     if (receiverIs(NOT_A_STORE, call)
         || libraryTypes.stream().anyMatch(type -> is(NOT_A_STORE, type))
         || (call.name().startsWith("create")
-            && receiverIs(SESSION, call))) { // creates a producer, a message or a query
+            && receiverIs(SESSION, call))) { // Such a method of a session creates a producer, a message or a query, not stored data.
       return false;
     }
     if (is(WRITE, call.name())
@@ -178,7 +178,7 @@ final class Apis {
   }
 
   /**
-   * Whether a routine listens to in-process events, judging by its name and its annotations, including those of its parameters.
+   * Whether a routine (a method or function) listens to in-process events, judging by its name, its annotations and the annotations of its parameters.
    */
   static boolean listens(String annotations, String name) {
     return LISTENER.matcher(annotations).find() || name.equals("onApplicationEvent");
@@ -189,7 +189,7 @@ final class Apis {
         "(?s).*@(\\w+Mapping|Scheduled|(Kafka|Rabbit|Jms|Sqs)(Listener|Handler)|Incoming|POST|PUT|DELETE)\\b.*");
   }
 
-  /** Whether a declared type says nothing about an event's class. */
+  /** Whether a declared type is missing, or is too general to identify an event's class, as {@code Object} and type variables are. */
   static boolean isAnyType(String type) {
     return type.matches("|Object|Any|Serializable|ApplicationEvent|[A-Z]");
   }
@@ -220,7 +220,7 @@ final class Apis {
     return is(OUTBOX, routine.owner) || is(OUTBOX, routine.name) || is(OUTBOX, file);
   }
 
-  /** The table that SQL text changes, if it does. */
+  /** Returns the name of the table that SQL text changes, or of the outbox write function that the text calls. The result is empty if the text does neither. */
   static Optional<String> writtenTable(String text) {
     Matcher sql = SQL.matcher(text);
     return sql.find()
@@ -245,7 +245,7 @@ final class Apis {
     return transaction ? Scope.TRANSACTION : outer;
   }
 
-  /** The scope that annotations or decorators give a routine. */
+  /** Returns the {@link Scope} in which a routine runs according to its annotations or decorators. If they do not determine a scope, the result is {@code outer}. */
   static Scope scopeOfAnnotations(String text, Scope outer) {
     if (text.matches(
             "(?s).*@\\S*(TransactionalEventListener|ApplicationModuleListener|AfterCommit).*")

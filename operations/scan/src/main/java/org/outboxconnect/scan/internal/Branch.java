@@ -3,7 +3,7 @@ package org.outboxconnect.scan.internal;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A block in the control flow of a routine. Compared by identity. */
+/** A block in the control flow of a scanned method or function, such as a loop body or an {@code else} block. Instances are compared by identity. */
 final class Branch {
 
   /** What a block is. */
@@ -38,7 +38,7 @@ final class Branch {
     return new Branch(this, childKind);
   }
 
-  /** An arm that runs after an exception. */
+  /** Creates a child arm for an exception handler, such as a {@code catch} block. */
   Branch handler() {
     Branch arm = child(Kind.ARM);
     arm.isHandler = true;

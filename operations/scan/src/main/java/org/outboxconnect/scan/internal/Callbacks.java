@@ -44,7 +44,7 @@ final class Callbacks {
   }
 
   /**
-   * Returns the scope in which a callback argument runs; empty if that is the scope of the call.
+   * Returns the scope in which a callback runs when it is passed to the call as the argument at {@code index}. The result is empty if the callback runs in the same scope as the call.
    */
   private Optional<Scope> scopeOfArgument(Routine caller, Call call, int index, int depth) {
     Optional<Scope> named =
@@ -64,7 +64,7 @@ final class Callbacks {
       return Optional.empty();
     }
     detach(helper);
-    int parameter = Math.min(index, helper.parameterNames.size() - 1); // variable arguments
+    int parameter = Math.min(index, helper.parameterNames.size() - 1); // Surplus arguments belong to the last parameter (varargs).
     String name = helper.parameterNames.get(parameter);
     List<Scope> runs =
         helper.calls.stream()

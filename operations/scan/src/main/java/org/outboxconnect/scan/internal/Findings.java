@@ -48,8 +48,7 @@ final class Findings {
   private final Set<Place> hooks = new LinkedHashSet<>();
 
   /**
-   * Creates an instance without findings. {@code notices} returns the sends in exception handlers,
-   * and the callbacks of sends, that a routine leads to.
+   * Creates an instance without findings. For a routine (a method or function), {@code notices} returns two kinds of places in that routine and in the code that it calls: sends in exception handlers, and callbacks that are attached to a send. Both behave differently once the send goes through the outbox, so the report adds a caution about them.
    */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;
@@ -59,8 +58,7 @@ final class Findings {
 
   void add(Site site) {
     Place origin = site.publish().origin();
-    // Ignore an event of unknown type if the listener is in another module, because nothing shows
-    // that the listener gets it.
+    // A site can publish indirectly, by raising an in-process event whose listener sends the message. Ignore such a site if the event's type is unknown and the listener is in another module, because nothing shows that the listener receives the event.
     if (site.isProven()
         || origin == null
         || Paths.isSameModule(site.place().routine().path, origin.routine().path)) {
@@ -75,7 +73,7 @@ final class Findings {
     hooks.add(hook);
   }
 
-  /** Returns one dual write for each line, with the places at which a comment can suppress it. */
+  /** Returns the dual writes, at most one for each source line. Each is mapped to the places in the scanned source at which a user can suppress it with a comment. */
   Map<DualWrite, List<Place>> dualWrites() {
     Set<Place> unclaimed = new LinkedHashSet<>(hooks);
     sites.forEach(site -> unclaimed.remove(site.publish().origin()));

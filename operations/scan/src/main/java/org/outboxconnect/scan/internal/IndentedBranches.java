@@ -38,7 +38,7 @@ final class IndentedBranches {
     blocks.push(new Block(-1, "", root, root, root));
   }
 
-  /** Returns the block in which the calls of the next line run. */
+  /** Takes the next line of the file, and returns the branch in which the calls on that line run. */
   Branch next(int indent, String code) {
     if (code.equals("{") || (openInHeader > 0 && indent >= blocks.getFirst().indent())) {
       openInHeader += unclosed(code);

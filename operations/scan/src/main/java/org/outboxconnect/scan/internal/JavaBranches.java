@@ -19,12 +19,12 @@ import com.github.javaparser.ast.stmt.YieldStmt;
 import java.util.IdentityHashMap;
 import org.outboxconnect.scan.internal.Branch.Kind;
 
-/** The control flow of Java statements. */
+/** Divides Java statements into the blocks of their control flow, each of which is a {@link Branch}. */
 final class JavaBranches {
 
   private JavaBranches() {}
 
-  /** The children of a node that run in a block of their own. */
+  /** Returns the children of a syntax node that run in a block of their own, such as the body of a loop, each with its block. */
   static IdentityHashMap<Node, Branch> of(Node node, Branch outer) {
     IdentityHashMap<Node, Branch> blocks = new IdentityHashMap<>();
     Branch choice = outer.child(Kind.CHOICE);

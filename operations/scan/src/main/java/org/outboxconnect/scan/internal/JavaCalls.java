@@ -217,7 +217,7 @@ final class JavaCalls {
     return types.containsKey(name) ? owner + "." + name : name;
   }
 
-  /** The class of a factory or builder, as in {@code Placed.builder().build()}; otherwise empty. */
+  /** Returns the class at which a chain of calls starts, such as {@code Placed} for {@code Placed.builder().build()}. The result is empty if the chain does not start at a class name. */
   private static String classOfChain(MethodCallExpr call) {
     Expression target = call.getScope().orElse(null);
     return target instanceof MethodCallExpr previous
@@ -229,8 +229,7 @@ final class JavaCalls {
   }
 
   /**
-   * Converts an expression into an {@link Argument#text()}. {@code qualified} returns the name that
-   * a variable has in the {@link Settings}.
+   * Converts a string expression into an {@link Argument#text()}, in which each variable is replaced by a placeholder. {@code qualified} returns the name for a variable's placeholder, under which {@link Settings} later looks up the value.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
     if (value instanceof StringLiteralExpr literal) {
@@ -253,7 +252,7 @@ final class JavaCalls {
 
   /** Whether nothing uses the call's result. For a method reference, and for a call that is the whole body of a lambda, the source does not show this, and the result counts as unused. */
   private static boolean isStatement(Node at) {
-    // The node of a method call is its name.
+    // For a method call, "at" is the node of the method's name. Its parent is the call, so the statement is two levels up.
     return at instanceof MethodReferenceExpr
         || at.getParentNode()
             .flatMap(Node::getParentNode)

@@ -121,7 +121,7 @@ final class JavaReader {
   }
 
   /**
-   * Notes the strings that may be topics: final fields, and what Spring injects from a property.
+   * Records in the settings the strings of a class that may be topic names. These are the values of final fields, and the values that Spring injects with {@code @Value}.
    */
   private static void addConstants(String path, TypeDeclaration<?> type, Settings settings) {
     String owner = type.getNameAsString();

@@ -21,7 +21,7 @@ final class Paths {
         .toList();
   }
 
-  /** Whether both are below the same {@code src} directory, or below none. */
+  /** Whether both files are below the same {@code src} directory, or neither is below a {@code src} directory. */
   static boolean isSameModule(String one, String other) {
     return module(one).equals(module(other));
   }

@@ -15,8 +15,7 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Reads Python, JavaScript, TypeScript, Kotlin and Go by patterns. A block ends where the
- * indentation returns to that of its first line, which holds for formatted code in all of them.
+ * Reads Python, JavaScript, TypeScript, Kotlin and Go by patterns. The reader assumes that a block ends where the indentation returns to that of the block's first line. This is true of formatted code in all of these languages.
  */
 final class PatternReader {
 
@@ -173,7 +172,7 @@ final class PatternReader {
     }
   }
 
-  /** Opens the class or function that starts on a line. Returns where its name ends, or -1. */
+  /** Opens a block for the class or function that starts on a line. Returns the position in the line from which to look for calls, which for a named function is the end of its name. Returns -1 if no class or function starts on the line. */
   private int open(String line, int indent) {
     Block outer = blocks.getFirst();
     Matcher type = CLASS.matcher(line);
@@ -228,8 +227,7 @@ final class PatternReader {
   }
 
   /**
-   * The type of the first parameter, or of a first argument that is created in place; otherwise
-   * empty.
+   * Returns the type that follows the opening parenthesis at the given position. In a declaration, that is the type of the first parameter. In a call, it is the type of a first argument that is created in place, as in {@code publish(Placed(id))}. The result is empty if the code shows no specific type.
    */
   private static String firstType(String code, int parenthesis) {
     Matcher type = FIRST_TYPE.matcher(code).region(parenthesis, code.length());

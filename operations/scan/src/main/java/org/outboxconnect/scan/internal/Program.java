@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.scan.internal.Routine.Argument;
 import org.outboxconnect.scan.internal.Routine.Call;
 
-/** The routines of a source tree, and which of them a call may reach. */
+/** Holds the routines (methods and functions) of a scanned source tree, and determines which of them a call may reach. */
 final class Program {
 
   private final List<Routine> routines = new ArrayList<>();
@@ -59,7 +59,7 @@ final class Program {
         .toList();
   }
 
-  /** The type of an argument; empty if it could be any. */
+  /** Returns the name of an argument's type. The result is empty if the type is unknown, or is as general as {@code Object}. */
   String typeOf(Routine caller, Argument argument) {
     Call source = argument.source();
     String type =

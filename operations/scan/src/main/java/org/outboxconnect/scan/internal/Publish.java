@@ -6,14 +6,13 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * A message that the scanned code sends to a broker. The analysis passes it from the sending routine up to the callers, until it reaches a routine that also writes to the database.
+ * A message that the scanned code sends to a broker. The analysis passes it from the sending routine (a method or function) up to the callers, until it reaches a routine that also writes to the database. The "current routine" is the routine that the message has reached so far.
  *
- * @param scope when it is sent, as seen from the current routine
+ * @param scope when the message is sent, as seen from the current routine, for example after the commit
  * @param origin the listener of an in-process event, or the after-commit or asynchronous callback, that sends the message
- * @param event the type that the listener takes; empty for any
- * @param topic the topic of a Spring template, as an {@link Argument#text()}
- * @param parameter the parameter of the current routine that holds the event, or else the topic; -1
- *     for none
+ * @param event the type of in-process event that the listener takes; empty if it takes any type
+ * @param topic the topic, as an {@link Argument#text()}, if the message is sent with a Spring class such as {@code KafkaTemplate}
+ * @param parameter the index of the current routine's parameter that holds the in-process event. For a message that is sent without such an event, it is the index of the parameter that holds the topic. It is -1 if there is no such parameter.
  * @param withChange whether one run of the code can both send the message and make a call that may change data
  */
 record Publish(

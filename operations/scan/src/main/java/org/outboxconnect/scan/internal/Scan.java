@@ -10,10 +10,10 @@ import java.util.Map;
 import org.outboxconnect.scan.internal.Publish.Place;
 
 /**
- * The results for one source tree.
+ * The results of scanning one source tree for dual writes.
  *
  * @param files the number of source files that were analyzed
- * @param skipped the files that were not, with the reason
+ * @param skipped the files that were not analyzed, each with the reason
  */
 public record Scan(
     int files,

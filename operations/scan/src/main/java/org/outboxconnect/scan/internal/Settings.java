@@ -18,8 +18,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * The string constants and Spring Boot properties of a source tree, which name its topics. Profiles
- * are ignored.
+ * The string constants and Spring Boot properties of a scanned source tree. The scanner uses them to resolve the names of the topics to which the code sends. Spring profiles are ignored.
  */
 final class Settings {
 
@@ -33,7 +32,7 @@ final class Settings {
   /** The properties of each directory. */
   private final Map<String, Map<String, String>> properties = new HashMap<>();
 
-  /** For each name, its value in each file. */
+  /** Maps the name of each constant to its values, by the path of the file that declares it. */
   private final Map<String, Map<String, String>> constants = new HashMap<>();
 
   private boolean hasStarter;
@@ -66,7 +65,7 @@ final class Settings {
                         (one, other) -> one + "," + other));
       } else {
         // Remove the @ that starts a Maven placeholder such as @name@, because YAML reserves that
-        // character. Maven replaces those before Spring reads the file.
+        // character. In a real build, Maven replaces such placeholders before Spring reads the file.
         Iterator<Object> documents =
             new Load(LoadSettings.builder().build())
                 .loadAllFromString(text.replace(" @", " "))
@@ -122,7 +121,7 @@ final class Settings {
     }
   }
 
-  /** Replaces the placeholders. The result is empty if one has no value. */
+  /** Replaces each placeholder in the text with the value of the constant or property that it names. The result is empty if any placeholder has no value. */
   private String resolve(String text, Map<String, String> application, String path) {
     String resolved = text;
     for (int i = 0; i < MAX_DEPTH; i++) {

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.outboxconnect.scan.internal.Publish.Place;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
-/** Finds the transaction around a call, from the callers of its routine. */
+/** Finds the transaction in which a call runs, by examining the routine (method or function) that contains the call, and that routine's callers. */
 final class Transactions {
 
   private final Types types;
@@ -47,7 +47,7 @@ final class Transactions {
       return Optional.empty();
     }
     Optional<Routine> own = isAnnotated ? Optional.of(routine) : Optional.empty();
-    if (known.putIfAbsent(routine, own) == null) { // ends recursion
+    if (known.putIfAbsent(routine, own) == null) { // Visit each routine only once, so that a cycle of calls ends.
       List<Optional<Routine>> outer =
           callersOf(routine)
               .filter(caller -> !isAnnotated || bypassesProxy(caller))
@@ -67,8 +67,7 @@ final class Transactions {
   }
 
   /**
-   * Returns the method on which {@code @Transactional} would take effect: the routine itself, or
-   * the method of its bean that leads to it.
+   * Returns the method that needs {@code @Transactional} for the routine to run in a transaction. Usually that is the routine itself. However, Spring ignores the annotation when a bean calls its own method. If the routine is called in that way, the result is the outermost method of the bean that leads to the routine.
    */
   Routine methodToAnnotate(Routine routine) {
     return outermost(routine, new HashSet<>());

@@ -35,7 +35,7 @@ final class Aggregates {
     }
     hashes[size] = hash(key);
     partitionHashes[size] =
-        MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE; // same hash as Kafka's partitioner
+        MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE; // Kafka's default partitioner computes the same hash.
     topics[size] = topic;
     index.add(hashes[size] + topic, size);
     return size++;
@@ -65,8 +65,7 @@ final class Aggregates {
   }
 
   /**
-   * Returns the aggregate's row with the highest position among those whose record has arrived, or
-   * {@link HashIndex#NONE}.
+   * Returns the number of the aggregate's newest row whose Kafka record the audit has read, or {@link HashIndex#NONE} if there is no such row. The newest row is the one with the highest value in the outbox's {@code position} column.
    */
   int newestRow(int aggregate) {
     return newestRows[aggregate];
@@ -81,7 +80,7 @@ final class Aggregates {
     partitions[aggregate] = (short) partition;
   }
 
-  /** Whether the key's last record is a replay, a duplicate, or has no audited row. */
+  /** Whether the last record that was read for this aggregate is anything other than the first delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate, or belongs to no audited row. */
   boolean endsWithOtherRecord(int aggregate) {
     return endsWithOtherRecord[aggregate];
   }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     })
 public final class AuditCommand extends Subcommand {
 
-  /** The heap that is reserved for everything but the rows. */
+  /** The part of the heap that is reserved for everything except the outbox rows, which the audit holds in memory. */
   private static final long RESERVED_BYTES = 72L << 20;
 
   private static final int MAX_LIMIT = 10_000;
@@ -138,8 +138,7 @@ public final class AuditCommand extends Subcommand {
       Context context, Routing routing, OutboxReader reader, Duration slotWait, Report report) {
 
     /**
-     * Compares one part of the outbox with the topics. It reads the rows first, because whatever
-     * was published at the time of their snapshot is in the topics afterwards.
+     * Compares one part of the outbox with the topics. It reads the rows before the topics. Every event that had been published when the rows were read is then already in its topic, and is not mistaken for a missing event.
      */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());

@@ -30,8 +30,7 @@ final class Checksums {
   private static final int MAX_NAME_CHARACTERS = 200_000;
 
   /**
-   * The headers that are not compared. Instrumented workers replace the trace context, and replays
-   * replace their own headers.
+   * The headers that are not compared. A Connect worker with a tracing agent replaces the trace context. {@code outboxctl replay}, which sends events again, replaces the headers that mark a replay.
    */
   private static final Set<String> IGNORED =
       Set.of(
@@ -72,8 +71,7 @@ final class Checksums {
       HeaderSet.of(row, selection)
           .forEach(
               (name, value) -> {
-                // Skip the ce_ headers too. With cloudevents.source, the relay replaces or drops
-                // some of those that the row has.
+                // Also skip the CloudEvents headers, whose names start with ce_. If the relay has the setting cloudevents.source, it replaces or drops some of the row's ce_ headers.
                 if (!IGNORED.contains(name) && !name.startsWith(CloudEvents.PREFIX)) {
                   names.add(name);
                   update(value.getBytes(UTF_8));

@@ -22,8 +22,7 @@ import org.outboxconnect.operations.internal.audit.Report.Kind;
 import org.outboxconnect.operations.internal.audit.Rows.Flag;
 
 /**
- * Runs one pass of the audit. It receives the rows, then compares the records with them, and
- * finally classifies the rows whose record has not arrived.
+ * Runs one pass of {@code outboxctl audit}, which covers as many outbox rows as fit in memory. It receives the rows, then compares the Kafka records with them, and finally classifies the rows whose record has not arrived.
  */
 final class Comparison implements Consumer<Row> {
 
@@ -145,8 +144,7 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Records that a row's record has arrived. Returns whether this is the row's first record, not
-   * counting replays.
+   * Records that a row's record has arrived. Returns whether this is the row's first record. Records that {@code outboxctl replay} has sent do not count.
    */
   private boolean noteArrival(int row, ConsumerRecord<byte[], byte[]> record) {
     if (record.headers().lastHeader("outboxReplayId") != null) {
@@ -230,7 +228,7 @@ final class Comparison implements Consumer<Row> {
     return absentRows().findAny().isPresent();
   }
 
-  /** Whether there is a row without a record for which only the slot's position can tell if the event is missing or still in flight. */
+  /** Whether the result for any row without a record depends on the replication slot. The event of such a row should be in Kafka if the slot has confirmed it, and is still in flight if the slot has not. */
   boolean dependsOnSlot() {
     return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));
   }

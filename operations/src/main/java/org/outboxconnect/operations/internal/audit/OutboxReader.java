@@ -24,16 +24,14 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   record Filter(@Nullable String aggregateType, @Nullable String since, @Nullable String until) {}
 
   /**
-   * The rows of one pass: those whose aggregate ID has a hash that leaves the remainder {@code
-   * number} when divided by {@code of}.
+   * Selects the rows of one pass. The audit divides the rows into {@code of} passes, so that the rows of each pass fit in memory. A row belongs to this pass if the hash of its aggregate ID, modulo {@code of}, equals {@code number}.
    */
   record Part(int number, int of) {}
 
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * The query that builds the FROM and WHERE clauses for the audited rows. They leave out the
-   * copies that a replay writes for the polling relay.
+   * The query that builds the FROM and WHERE clauses for the audited rows. With a polling relay, {@code outboxctl replay} sends an event again by inserting a copy of its row. The clauses leave out such copies.
    */
   private static final String SOURCE =
       """
@@ -106,13 +104,13 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       for (byte[] message = copy.readFromCopy(); message != null; message = copy.readFromCopy()) {
         ByteBuffer fields = ByteBuffer.wrap(message).position(skip);
         skip = 0;
-        if (fields.getShort() > 0) { // the trailer has -1 fields
+        if (fields.getShort() > 0) { // Skip the trailer of the binary COPY format, whose field count is -1.
           sink.accept(new Row(fields));
         }
       }
     } finally {
       if (copy.isActive()) {
-        copy.cancelCopy(); // otherwise the rollback would wait forever
+        copy.cancelCopy(); // Cancel an unfinished COPY. While it is active, the rollback in read() would wait forever.
       }
     }
   }

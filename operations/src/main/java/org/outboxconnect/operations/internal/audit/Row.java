@@ -12,7 +12,7 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
-/** One row of {@link OutboxReader}, decoded from the binary format of COPY. */
+/** One outbox row that {@link OutboxReader} has read, decoded from the binary format of PostgreSQL's COPY. */
 final class Row implements OutboxRow {
 
   final UUID uuid;
@@ -75,7 +75,7 @@ final class Row implements OutboxRow {
     }
   }
 
-  /** Returns a column's text if headers are built from that column, and otherwise null. */
+  /** Returns the text of a column from which the Kafka record's headers are built. For any other column, it returns null. */
   @Override
   public @Nullable String nullableText(Column column) {
     return switch (column) {

@@ -3,7 +3,7 @@ package org.outboxconnect.operations.internal.audit;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 
-/** The audited rows, by number, in primitive arrays. Only checksums of their content are kept. */
+/** Holds the outbox rows that the audit compares with Kafka's records. A row is identified by its number, which is its index in primitive arrays. To save memory, only checksums of its payload and headers are kept. */
 final class Rows {
 
   /** The heap that one row needs in this class and {@link Aggregates}, including their indexes. */
@@ -19,7 +19,7 @@ final class Rows {
     WAITING,
     PARKED,
     QUARANTINED,
-    /** A record that is not a replay has arrived. */
+    /** The audit has read a Kafka record for this row, and that record was not sent by {@code outboxctl replay}. */
     ARRIVED,
     REPLAYED,
     DUPLICATED,
@@ -27,8 +27,7 @@ final class Rows {
   }
 
   /**
-   * The checksums of a row or record. {@code shape} is the number of the list of header names that
-   * the header checksum covers.
+   * The checksums of a row or record. The header checksum covers only certain headers. {@link Checksums} stores the lists of their names, and {@code shape} is the number that identifies one such list.
    */
   record Content(int payload, int headers, short shape) {}
 
@@ -61,7 +60,7 @@ final class Rows {
     highIds[size] = id.getMostSignificantBits();
     lowIds[size] = id.getLeastSignificantBits();
     positions[size] = position;
-    createdSeconds[size] = (int) Math.max(0, createdSecond); // read as unsigned
+    createdSeconds[size] = (int) Math.max(0, createdSecond); // The cast may overflow, so createdMillis() reads this value as unsigned.
     aggregates[size] = aggregate;
     payloads[size] = content.payload();
     headers[size] = content.headers();
@@ -121,7 +120,7 @@ final class Rows {
     return isNew;
   }
 
-  @SuppressWarnings("EnumOrdinal") // the bits never leave this class
+  @SuppressWarnings("EnumOrdinal") // The ordinals are safe to use, because the bits never leave this class.
   private static byte bit(Flag flag) {
     return (byte) (1 << flag.ordinal());
   }

@@ -79,7 +79,7 @@ final class Round {
   }
 
   /**
-   * Sets the output field {@code completed} to the jobs that succeeded. This replaces the list that applying the plan has put there. That list also contains the failed jobs, because a job catches its own failure and so does not stop the plan.
+   * Sets the output field {@code completed} to the jobs that succeeded. Call it after the plan from {@link #asPlan} has been applied. Applying the plan sets the same field, but lists the failed jobs too, because a job catches its own failure and so looks like a completed step.
    */
   void reportCompleted() {
     output.field("completed", completed);

@@ -27,8 +27,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 public final class Context implements AutoCloseable {
 
   /**
-   * The timeout for stores other than PostgreSQL. Counting the events of a replay can take this
-   * long.
+   * The timeout for stores other than PostgreSQL. It is this long because {@code outboxctl replay} counts the events that it would send again, which can be slow.
    */
   private static final Duration STORE_TIMEOUT = Duration.ofMinutes(2);
 
@@ -87,8 +86,8 @@ public final class Context implements AutoCloseable {
     return database;
   }
 
-  /** Runs a step, and prints a warning if one of its commits waits for a standby. */
-  @SuppressWarnings("try") // the watch works in the background
+  /** Runs one step of a {@link Plan}, and prints a warning if a commit of that step waits for a synchronous standby. */
+  @SuppressWarnings("try") // The try block never refers to "watch", which works in the background until it is closed.
   void runWatched(Plan.Action step) throws Exception {
     if (database == null) {
       step.run();
@@ -114,7 +113,7 @@ public final class Context implements AutoCloseable {
     }
   }
 
-  /** Whether the outbox's schema has been found, and this role lacks USAGE on it. */
+  /** Whether the outbox's schema has been found outside the search path, and the connected database role lacks the USAGE privilege on that schema. */
   boolean lacksUsage() {
     try {
       String schema = database == null ? null : database.schemaOffPath();
@@ -127,7 +126,7 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Whether the store is PostgreSQL, as it is without {@code --url}. This is the only place that
+   * Whether the store is PostgreSQL. Without {@code --url}, it is assumed to be PostgreSQL. This is the only place that
    * decides the kind of store.
    */
   boolean isPostgres() {
@@ -192,8 +191,7 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * The connector that {@code --connector} names, or else those that relay an outbox: usually one,
-   * or one per shard.
+   * Returns the connector that {@code --connector} names. Without that option, it returns the connectors that relay the given outbox. That is usually one connector, or one per shard.
    */
   public List<Connector> connectorsOf(Outbox outbox) {
     List<Connector> selected = selectedConnectors();
@@ -202,7 +200,7 @@ public final class Context implements AutoCloseable {
         : selected;
   }
 
-  /** All connectors of the cluster, or the one of {@code --connector} with its shards. */
+  /** Returns the connector that {@code --connector} names, including all of its shards. Without that option, it returns all connectors of the Connect cluster. */
   public List<Connector> selectedConnectors() {
     List<Connector> all = connect().connectors();
     List<Connector> named =

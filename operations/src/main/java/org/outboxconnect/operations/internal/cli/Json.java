@@ -29,7 +29,7 @@ public final class Json {
 
   private Json() {}
 
-  /** Converts a value to a tree in which times keep their Java type, for {@link Cells}. */
+  /** Converts a value to a JSON tree in which instants and durations keep their Java type, so that {@link Cells} can format them for a terminal. */
   static JsonNode tree(Object value) {
     return MAPPER.valueToTree(value);
   }

@@ -6,8 +6,7 @@ import java.util.List;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * The changes that a command intends. Derive it from the observed state, so that a second run, also
- * after a crash, plans only what is still missing. {@link ChangeOptions#apply} runs it.
+ * The changes that a command intends. A command should derive its plan from the current state of the servers. If the command is repeated, even after a crash, it then plans only the changes that are still missing. {@link ChangeOptions#apply} runs the plan.
  */
 public final class Plan {
 
@@ -38,7 +37,7 @@ public final class Plan {
     return context;
   }
 
-  /** Sets the search path now, and at this point of the {@link #script}. */
+  /** Sets the search path of the database connection immediately, and appends the same statement to the {@link #script}. */
   public void useSchema(String schema) throws SQLException {
     String sql = "SET search_path = " + Sql.identifier(schema) + ";";
     context.database().executeScript(sql);
@@ -50,7 +49,7 @@ public final class Plan {
     sql(description, statements, () -> Sql.runWithRetries(context, statements));
   }
 
-  /** Adds a change of the database whose action differs from the printed statements. */
+  /** Adds a change of the database that is made by running {@code action}. The {@code printed} statements are not run. They represent the change in the {@link #script}. */
   public void sql(String description, List<String> printed, Action action) {
     step(description, action);
     script.append("\n-- ").append(description.replaceAll("\\R", " ")).append('\n');

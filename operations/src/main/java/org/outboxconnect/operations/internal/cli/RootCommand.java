@@ -76,7 +76,7 @@ public abstract class RootCommand {
     this.terminal = terminal;
   }
 
-  /** The value of an option, or of its variable, such as {@code OUTBOXCTL_BOOTSTRAP_SERVER}. */
+  /** Returns the value of an option. If the option is not given, it returns the value of the matching environment variable, such as {@code OUTBOXCTL_BOOTSTRAP_SERVER}. */
   Optional<String> valueOf(String option, @Nullable String given) {
     if (given != null && given.isBlank()) {
       throw CommandException.usage(

@@ -57,7 +57,7 @@ public abstract class Subcommand implements Callable<Integer> {
       try {
         return (context.isPostgres() ? runOnPostgres(context) : run(context)).code();
       } catch (Exception failure) {
-        // Report before the context closes, while the names of the roles can still be queried.
+        // Report the failure before the context closes its database connection. The hint for a missing privilege names database roles, and their names have to be queried.
         return report(failure, context);
       }
     } catch (SQLException | RuntimeException closing) {

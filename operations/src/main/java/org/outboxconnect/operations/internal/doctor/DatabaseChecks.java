@@ -78,9 +78,9 @@ final class DatabaseChecks {
     }
     new PostgresAdmin(database).requireOneOwner();
     HardeningChecks hardening = new HardeningChecks(database, report);
-    hardening.systemViews(); // first, because the other checks can fail for the same reason
+    hardening.systemViews(); // Check access to the system views first, because the other checks can fail if that access is missing.
     List<Outbox> outboxes = Registry.all(database);
-    if (database.locate("outbox_bookmarks").isPresent()) { // implies outbox_installed_objects()
+    if (database.locate("outbox_bookmarks").isPresent()) { // These checks need the function outbox_installed_objects(). Every schema version with the table outbox_bookmarks has it.
       List<String> tables = outboxes.stream().map(Outbox::table).toList();
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
@@ -159,7 +159,7 @@ final class DatabaseChecks {
     }
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
-        // Without --production, report it only as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
+        // Without --production, report a standby that blocks commits only as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
         findings.remove(found);
         report.adviseOfAlert(found);
       }
@@ -168,7 +168,7 @@ final class DatabaseChecks {
   }
 
   /**
-   * Returns the connectors, or none if Connect fails. The check of Connect reports that failure.
+   * Returns the selected connectors, or an empty list if the request to Kafka Connect fails. Doctor reports that failure later, when it checks Kafka Connect.
    */
   private List<Connector> connectorsIfReachable() {
     try {
@@ -249,7 +249,7 @@ final class DatabaseChecks {
   }
 
   /**
-   * Reports the slots that cannot be spilled, or that no spill has checked in the last hour. It
+   * Reports the slots that cannot be spilled. It also reports the slots that no run of {@code outboxctl spill} has checked in the last hour, which suggests that the command is not scheduled. It
    * skips an outbox with an error, because a broken slot has its own finding.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
@@ -299,7 +299,7 @@ final class DatabaseChecks {
 
   /**
    * Recommends a safety copy of every event if the server can invalidate the slot. This is only
-   * advice, even with {@code --production}, so that a setup that passed before still passes.
+   * advice, even with {@code --production}, so that a setup that passes the doctor of an earlier release still gets the exit code 0.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {

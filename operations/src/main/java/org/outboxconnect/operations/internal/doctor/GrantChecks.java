@@ -56,8 +56,7 @@ final class GrantChecks {
 
   void run(List<Outbox> outboxes) throws Exception {
     if (hasRoles && roles.haveLostOwnership(database)) {
-      // Report only the lost ownership. The other checks would mistake the installation's own roles
-      // for unrelated ones.
+      // The installation's objects are not owned by its owner role. Report only that. In this state, the other checks would mistake the installation's own roles for unrelated roles.
       report.warn(
           "grants-unrelated",
           database.url().database(),
@@ -76,7 +75,7 @@ final class GrantChecks {
               roles.name("writer"),
               state.table());
       if (!hasRoles && state.isPolled()) {
-        // An application with the embedded relay installs the outbox like this, without roles.
+        // A polled outbox without group roles is not an error, because an application with the embedded relay installs its outbox in that way.
         report.unchecked(
             "Grants on " + state.table(),
             "it has no outbox roles, so only its owner can write and relay it.");
@@ -134,10 +133,9 @@ final class GrantChecks {
         if (warning instanceof PSQLWarning sent && sent.getServerErrorMessage() != null) {
           String revoke = String.valueOf(sent.getServerErrorMessage().getHint());
           if (!hasRoles && revoke.matches(ONLY_STATUS)) {
-            continue; // without outbox_monitor, the monitor's login needs this grant
+            continue; // Accept a direct grant on outbox_read_status(). This installation has no group role outbox_monitor, so the monitor's login needs that grant.
           }
-          // Recommend install instead of a REVOKE from PUBLIC. After pg_restore --no-acl, PUBLIC
-          // may execute every function, and those are too many to list.
+          // If the server suggests a REVOKE from PUBLIC, recommend outboxctl install instead. After pg_restore --no-acl, PUBLIC may execute every function, and a REVOKE that lists them all would be too long.
           String fix =
               revoke.endsWith(" FROM PUBLIC CASCADE;")
                   ? "run `outboxctl install`"

@@ -25,8 +25,7 @@ final class NeighbourChecks {
       "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND NOT temporary AND slot_name <> ALL (?::text[]) ORDER BY 1";
 
   /**
-   * Lists the tables of a publication. A publication of all tables, or of a schema, includes ours
-   * automatically.
+   * Lists the tables of a publication. A publication of all tables, or of a whole schema, automatically includes our tables.
    */
   private static final String PUBLISHED_TABLES =
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";

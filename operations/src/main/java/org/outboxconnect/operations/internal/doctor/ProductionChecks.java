@@ -23,7 +23,7 @@ record ProductionChecks(Context context, Report report) {
 
   /**
    * Tells whether a standby is connected. A WAL archiver does not count, because it replays
-   * nothing. Without pg_monitor, an archiver can be recognized only by its application name.
+   * nothing. If the connected role is not a member of pg_monitor, PostgreSQL hides the replay position, and an archiver can be recognized only by its application name.
    */
   static final String HAS_STANDBY =
       """
@@ -170,7 +170,7 @@ record ProductionChecks(Context context, Report report) {
       try {
         members = answer.get().members().stream().map(MemberDescription::clientId).toList();
       } catch (ExecutionException hidden) {
-        continue; // reported below, unless it is another cluster's group
+        continue; // Skip a group that cannot be described. If it is the group of this Connect cluster, the end of this method reports the number of workers as unchecked.
       }
       if (members.equals(List.of(client))) {
         report.warn(

@@ -21,8 +21,7 @@ record RecordFormat(Context context, Report report, Relay relay) {
     return switch (finding.rule()) {
       case "payload-expansion", "payload-quoted", "key-converter", "headers-quoted" -> true;
       case "converter-of-worker" -> true;
-      // Leave out StringConverter and OutboxConverter. They are reported only for Struct{…} text,
-      // which is always a mistake.
+      // If the converter is StringConverter or OutboxConverter, the finding stays an ordinary finding. These converters are reported only if they turn a structured value into Struct{…} text, which is always a mistake.
       case "value-converter" ->
           !relay
               .connector()

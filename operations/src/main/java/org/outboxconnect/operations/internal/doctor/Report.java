@@ -21,7 +21,7 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** Collects the findings, and what could not be checked. */
+/** Collects and prints the findings of {@code outboxctl doctor}, and the list of what it could not check. */
 final class Report {
 
   /** A part of the diagnosis. */
@@ -131,7 +131,7 @@ final class Report {
     ruleOfAdvice.put(text, rule);
   }
 
-  /** Adds advice about a condition for which the monitor raises an alert. The summary names it. */
+  /** Adds advice about a condition for which the monitor raises an alert. If there are no findings, the report's closing summary names the rule of this advice. */
   void adviseOfAlert(org.outboxconnect.storeadmin.Finding found) {
     advise(found.rule(), found.subject() + ": " + found.message());
     alerts.add(found.rule());
@@ -181,7 +181,7 @@ final class Report {
     hasTrends = true;
   }
 
-  /** Checks one server, if it is given. Returns whether that succeeded. */
+  /** Runs the check of one server if the user has given its address. Without the address, the server is listed as not checked, with the option to add. Returns whether the check ran without an exception. */
   boolean server(String name, boolean given, String option, Check check) {
     if (!given) {
       unchecked(name, "add " + option + ".");

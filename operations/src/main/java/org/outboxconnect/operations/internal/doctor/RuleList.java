@@ -14,8 +14,7 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
 /**
- * Lists the rules of {@code doctor}, which are in {@code rules.txt}, and knows the names of the
- * connector check's rules.
+ * Lists the rules of {@code doctor}, which are in the resource {@code rules.txt}. It also validates the rule names in {@code --ignore}, which can include the rules of {@code outboxctl config check}.
  */
 final class RuleList {
 

@@ -35,14 +35,13 @@ final class StoreChecks {
   }
 
   /**
-   * Recommends an upgrade for each outdated schema. This is only advice, because delivery works on
-   * an earlier version, as it must during an upgrade.
+   * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the exit code, because events are still delivered with an earlier schema version. Delivery has to work in that state during every upgrade.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {
       return;
     }
-    if (store instanceof PostgresAdmin postgres) { // all its outboxes share one schema version
+    if (store instanceof PostgresAdmin postgres) { // On PostgreSQL, all outboxes of an installation share one schema version.
       if (postgres.isOutdated()) {
         adviseUpgrade(report, "the outbox", "");
       }

@@ -13,7 +13,7 @@ record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
   /**
    * Finds the memberships that seem to be meant for another outbox. A membership applies to the
    * whole server, so only the member's objects, privileges and sessions show which database it
-   * uses. CONNECT does not count, because it is often granted to every login.
+   * uses. The CONNECT privilege does not count as such a sign, because it is often granted to every login.
    */
   private static final String STRAY =
       """

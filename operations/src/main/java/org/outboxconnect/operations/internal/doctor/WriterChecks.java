@@ -25,7 +25,7 @@ record WriterChecks(PostgresDatabase database, Report report) {
 
   void run(List<Outbox> outboxes) throws SQLException {
     if (new PostgresAdmin(database).isOutdated()) {
-      return; // the upgrade regenerates them, and an older generator always runs DDL
+      return; // Skip the check for an outdated schema. The upgrade regenerates the write functions anyway. Also, an older generator always runs DDL, so the check would report every outbox.
     }
     for (String outbox : outboxes.stream().map(Outbox::table).toList()) {
       try {

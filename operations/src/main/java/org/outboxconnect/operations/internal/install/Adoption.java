@@ -56,7 +56,7 @@ final class Adoption {
           "An argument of outbox_adopt, such as aggregate_type=order, \"waiting=state = 'pending'\" or slot_name=debezium.")
   private Map<String, String> arguments = new LinkedHashMap<>();
 
-  /** Checks the options, and qualifies the table while the search path is still the user's. */
+  /** Checks the options, and adds the schema to the table's name. This must happen before the command replaces the user's search path, which decides what an unqualified name means. */
   void resolve(PostgresDatabase database) throws SQLException {
     if (!ARGUMENTS.containsAll(arguments.keySet()) || (table == null && !arguments.isEmpty())) {
       throw CommandException.usage(

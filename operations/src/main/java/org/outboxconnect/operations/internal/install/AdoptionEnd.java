@@ -29,7 +29,7 @@ final class AdoptionEnd {
           "With --adopt: a SET list that marks the forwarded rows for the previous relay, such as \"state = 'sent'\".")
   private @Nullable String mark;
 
-  /** Checks the options, and qualifies the table while the search path is still the user's. */
+  /** Checks the options, and adds the schema to the table's name. This must happen before the command replaces the user's search path, which decides what an unqualified name means. */
   void resolve(PostgresDatabase database, boolean hasOtherOptions) throws SQLException {
     if (table == null && mark != null) {
       throw CommandException.usage("--mark needs --adopt", "add --adopt TABLE");

@@ -36,8 +36,7 @@ final class Backups {
   private final Set<String> warnings = new HashSet<>();
 
   /**
-   * Reads which roles can dump the database now, and warns about those whose dumps an earlier run
-   * has broken.
+   * Reads which roles can dump the database now, and warns about those whose dumps already fail because they cannot read the tables that an earlier {@code install} has created.
    */
   Backups(Plan plan) throws SQLException {
     this.plan = plan;
@@ -62,7 +61,7 @@ final class Backups {
    */
   void planOutbox(Migrations outbox, Roles roles, Set<String> writers) throws SQLException {
     boolean isNew = outbox.installed() == 0;
-    // Also look for writers among the members of the server-wide roles, such as outbox_writer, if those roles will be granted this installation's new roles. The roles can have members before the installation exists.
+    // The first installation on a server grants its new roles to the server-wide roles, such as outbox_writer. Those roles can have members before the installation exists, and such members then become writers. In that case, look for writers among them too.
     List<Roles> groups =
         isNew && Roles.isFirst(database) ? List.of(roles, Roles.SHARED) : List.of(roles);
     boolean hasOtherWriters =

@@ -78,8 +78,7 @@ final class CopySetup {
   }
 
   /**
-   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If
-   * other slots would retain the WAL of the copies, it only recommends them.
+   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If other logical slots exist, they would also retain the additional WAL of the copies. In that case, it only prints a recommendation and plans no step.
    */
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
@@ -101,8 +100,7 @@ final class CopySetup {
   }
 
   /**
-   * Whether the outbox has, or might have, a setting other than the default. A role that only
-   * prints the script may be unable to read the setting.
+   * Whether the outbox has, or might have, a {@code --copy-after} setting other than the default. The result is also true if the connected role may not read the setting, which can happen when that role only prints the script with {@code --print-sql}.
    */
   private boolean mayHaveCopySetting(String table) throws SQLException {
     return migrations.installed() >= COPIES_VERSION

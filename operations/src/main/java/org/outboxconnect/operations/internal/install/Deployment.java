@@ -198,7 +198,7 @@ final class Deployment {
       password = rereadsSecret ? password : given;
       changes.put(PASSWORD, password);
     } else if (takesLeftoverSlot() && !ConnectorModel.isReference(user)) {
-      login.plan(user, null); // the new installation can have other roles than the dropped one
+      login.plan(user, null); // The connector remains from an installation whose schema was dropped. The new installation can have different group roles, so plan the login's grants again.
     }
     current.settings().entrySet().stream()
         .filter(setting -> setting.getKey().matches("driver\\..*|database\\.ssl.*"))
@@ -262,7 +262,7 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query. OutboxCdcSource either ignores such a setting or, in the case of a table list, rejects it once it leaves out an outbox that is added later.
+      // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query. OutboxCdcSource does not need them. It ignores these settings, except that it rejects a table filter that excludes an outbox, which could happen when an outbox is added later.
       result
           .config()
           .keySet()
@@ -274,7 +274,7 @@ final class Deployment {
       if (connector.model().setting("value.converter", "").endsWith("StringConverter")
           && !options.sets("value.converter")
           && worker.hasPlugin(Connector.CONVERTER)) {
-        // For JSON payloads, this converter writes the same records.
+        // Switch to OutboxConverter. For JSON payloads, it writes the same records as StringConverter, so consumers see no change.
         result.config().put("value.converter", Connector.CONVERTER);
       }
       plan.step(
@@ -285,8 +285,7 @@ final class Deployment {
   }
 
   /**
-   * Warns that {@code --topic-pattern} does not apply to an existing connector. It keeps its
-   * topics, because a change would reorder events.
+   * Warns that {@code --topic-pattern} does not apply to an existing connector. The connector keeps its topics, because sending an aggregate's later events to another topic would break their order.
    */
   private void warnOfUnusedTopicPattern(Plan plan, Rendered connector) {
     Map<String, String> wanted = options.topicSettings(target.relay());

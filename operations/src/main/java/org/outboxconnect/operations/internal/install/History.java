@@ -63,8 +63,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * The statements that add the missing entries, by version. Refuses if migrations are to be
-   * applied whose entries cannot be derived.
+   * The statements that add the missing entries, by version. If the user has recorded our migrations under versions or IDs of their own, the entries cannot be derived. In that case, this method refuses the command if any migration still has to be applied.
    */
   NavigableMap<Integer, String> missingEntries(PostgresDatabase database, Migrations migrations)
       throws SQLException {
@@ -85,8 +84,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Deletes the entries of our migrations from the history table, unless they are mixed with the
-   * user's.
+   * Deletes the entries of our migrations from the history table, unless the user has recorded them under versions or IDs of their own, or in one Flyway history with the application's migrations.
    */
   void forget(PostgresDatabase database, Migrations migrations) throws SQLException {
     if (isDocumented(database, migrations)) {
@@ -101,8 +99,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Whether the history uses the versions or IDs of the install guide, so that those of the next
-   * migrations are known.
+   * Whether the history records our migrations under the Flyway versions or Liquibase IDs that docs/guides/install.md prescribes. Only then are the versions or IDs for further migrations known.
    */
   private boolean isDocumented(PostgresDatabase database, Migrations migrations)
       throws SQLException {

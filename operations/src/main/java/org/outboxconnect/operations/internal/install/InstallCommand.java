@@ -179,8 +179,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Plans and applies each {@link Correction} that is needed. Returns false if a correction is only
-   * shown, so that the rest cannot be planned yet.
+   * Plans and applies each {@link Correction} that is needed. Returns false if a correction was shown but not applied, as with {@code --dry-run} or {@code --print-sql}. The remaining steps cannot be planned in that case.
    */
   private boolean correctRegistry(Context context, Migrations migrations, @Nullable String path)
       throws Exception {
@@ -247,8 +246,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Plans the outbox, its roles and its relay. Returns false if the outbox needs {@code recover};
-   * the plan then ends after the schema upgrade, which {@code recover} needs.
+   * Plans the outbox, its roles and its relay. Returns false if the outbox must first be repaired with {@code outboxctl recover}. The plan then ends after the schema upgrade, because that command needs the upgraded schema.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
@@ -413,7 +411,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether an event trigger could refuse the DDL that a relay runs when it registers. If so, install prepares the write functions for that relay in advance. If install does not create the connector, the user may deploy another kind of relay than the one it prepares for. In that case, only a trigger that can raise an error counts, and a trigger that merely audits does not.
+   * Whether an event trigger could refuse the DDL that a relay runs when it registers. If so, install prepares the write functions for that relay in advance. If {@code knowsRelay} is false, install does not create the connector, and the user may deploy a different kind of relay than install expects. Because the preparation could then be wrong, only a trigger that can raise an error counts in that case, and a trigger that merely audits does not.
    */
   private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
       throws SQLException {

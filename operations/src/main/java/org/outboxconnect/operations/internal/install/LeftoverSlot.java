@@ -14,8 +14,7 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /**
  * Recognizes the slot and the publication that remain after the schema of an outbox was dropped.
- * Nothing in the database proves whose they were, so {@code install} takes them over only if its
- * options name both.
+ * Nothing in the database proves which outbox they belonged to, so {@code install} takes them over only if the user names both, with {@code --slot} and {@code --publication}.
  */
 public final class LeftoverSlot {
 

@@ -30,7 +30,7 @@ final class OutboxChoice {
   private OutboxChoice() {}
 
   /**
-   * Returns the outbox that the options select. Call it while the search path is still the user's.
+   * Returns the outbox that the options select. It resolves the table's name in the user's search path, and then sets the search path to the installation's schema. Call it before anything else has changed the search path.
    */
   static Outbox selected(Plan plan, Migrations migrations, ConnectorOptions options)
       throws SQLException {

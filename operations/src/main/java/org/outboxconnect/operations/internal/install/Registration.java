@@ -36,7 +36,7 @@ public final class Registration {
   private Registration() {}
 
   /**
-   * Plans to give the objects of an installation one owner again. Until then, its functions fail.
+   * If the tables and functions of an installation have different owners, plans to give them the same owner again. The functions fail while the owners differ.
    */
   static void planOwners(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
@@ -47,7 +47,7 @@ public final class Registration {
     }
   }
 
-  /** Refuses if a restore has left the installation with another owner. */
+  /** Refuses the command if the installation does not belong to its owner role, as can happen after a database restore. */
   public static void requireOwners(PostgresDatabase database) throws SQLException {
     Roles roles = Roles.find(database).orElse(null);
     if (roles != null && roles.haveLostOwnership(database)) {
@@ -63,7 +63,7 @@ public final class Registration {
       return;
     }
     StringBuilder sql =
-        new StringBuilder(); // one transaction, because a partial registry looks complete
+        new StringBuilder(); // Register all outboxes in one transaction. A later run repairs only an empty registry, and would take a partly filled registry for complete.
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
       if (outbox.isPolled()) {
@@ -123,7 +123,7 @@ public final class Registration {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
         sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
         if (database.qualify("outbox_copies")
-            != null) { // delete the copies: the original's slot delivers their events
+            != null) { // Delete the safety copies too, because the slot of the original database delivers their events.
           sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
         }
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())

@@ -94,7 +94,7 @@ final class Removal {
           .formatted(Roles.IS_USED, Roles.IS_ALIAS, Roles.MAY_GRANT);
 
   /**
-   * Adds the objects that a later release has installed. The schema's inventory, which is a function such as {@code outbox_installed_objects()}, lists them, but this release does not know them. Only objects in the current schema count. If the schema was renamed, its inventory describes the objects of whichever schema has the former name.
+   * Extends the list of objects to drop with those that a later release has installed. This release does not know their names, so it takes them from the schema's inventory, which is a function such as {@code outbox_installed_objects()}. Only objects in the current schema count, because if the schema was renamed, its inventory describes the objects of whichever schema has the former name.
    */
   private static final String OF_LATER_RELEASES =
       """
@@ -185,9 +185,8 @@ final class Removal {
 
   /**
    * Runs an action in a transaction, and retries it with a doubled lock timeout after a lock
-   * conflict. Relays, monitors and writers lock the same objects in other orders. The first
-   * attempts give up before {@code deadlock_timeout}, so that those sessions do not fail. The last
-   * ones wait long enough to cancel an autovacuum.
+   * conflict. Relays, monitors and writers lock the same objects in a different order, which can cause a deadlock. The first
+   * attempts give up before {@code deadlock_timeout}, so that those sessions do not fail. The last attempts wait longer than that timeout, after which PostgreSQL cancels an autovacuum that holds the lock.
    */
   private void inTransaction(Plan.Action action, boolean commit) throws Exception {
     for (int millis = FIRST_LOCK_TIMEOUT_MS; millis <= LAST_LOCK_TIMEOUT_MS; millis *= 2) {
@@ -247,8 +246,7 @@ final class Removal {
   }
 
   /**
-   * Transfers the schema from the outbox's owner role to the inbox's owner, or else to the current
-   * role. The schema can outlive the owner role.
+   * Takes the schema away from the outbox's owner role, because that role is about to be dropped and the schema may remain. The new owner is the owner of the inbox in that schema, if the current role has that owner's privileges. In all other cases, it is the current role.
    */
   private void takeSchemaFrom(Roles roles) throws SQLException {
     String statement = database.text(TAKE_SCHEMA, migrations.schema(), roles.name("owner"));

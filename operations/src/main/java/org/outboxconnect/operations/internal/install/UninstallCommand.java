@@ -269,8 +269,7 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Plans to drop the slots. Unless undelivered events are discarded, it retires each slot, which
-   * copies the events that were written at the last moment into the table.
+   * Plans to drop the slots. Without {@code --discard-undelivered}, the step first copies any events that are still in the slot into the outbox table. An event that was written at the last moment is thus kept, and makes the command stop.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {

@@ -21,8 +21,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 final class Procedure {
 
   /**
-   * Finds the outbox's publications that publish other operations than exactly inserts. It skips a
-   * publication with other tables, because resetting that could break its other subscribers.
+   * Finds the outbox's publications that do not publish inserts, or that also publish other operations. The recovery resets them to inserts only. The query skips a publication that also has tables other than ours, because resetting it could break the subscribers of those tables.
    */
   private static final String WRONG_OPERATIONS =
       """
@@ -36,9 +35,7 @@ final class Procedure {
       """;
 
   /**
-   * Records a change of the publication as a possible gap. It also clears {@code
-   * publication_entry}, so that the connector does not report the same change again after the
-   * repair.
+   * Records a change of the publication as a possible gap. It also clears {@code publication_entry}, the recorded state with which the connector compares the publication, so that the connector does not report the same change again after the repair.
    */
   private static final String RECORD_CHANGE =
       """
@@ -161,9 +158,7 @@ final class Procedure {
   }
 
   /**
-   * Selects the connectors whose offsets are deleted, and those that are resumed. A stopped or
-   * paused {@code PostgresConnector} is always reset, because after a restore its offset can be
-   * wrong without any sign.
+   * Selects the connectors whose offsets are deleted, and those that are resumed. If Debezium's {@code PostgresConnector} is stopped or paused, its offsets are always deleted, because after a database restore they can be wrong without any sign.
    */
   private void selectConnectors(Diagnosis diagnosis) {
     for (Connector connector : diagnosis.readers.confirmed()) {
@@ -187,8 +182,7 @@ final class Procedure {
   }
 
   /**
-   * Plans to repair the existing publications and slots, and then to create the missing ones. All
-   * repairs come first, because recreating a shared publication would hide that it was missing.
+   * Plans to repair the existing publications and slots, and then to create the missing ones. The repairs of all outboxes come first, because several outboxes can share a publication. If it were recreated for one outbox, the repair of the next outbox could not see that it had been missing.
    */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();
@@ -225,7 +219,7 @@ final class Procedure {
     try {
       Sql.run(context, Sql.files(table, files));
     } finally {
-      // If the slot is in use again because a connector has restarted, report that cause.
+      // Check again that the connectors are stopped. If one has restarted, the script may have failed because the slot is in use again, and this check then reports the restart as the cause.
       toReset.forEach(control::requireStopped);
     }
   }

@@ -135,8 +135,7 @@ public final class RecoverCommand extends Subcommand {
     for (Diagnosis diagnosis : diagnoses) {
       checkPreconditions(context, diagnosis);
       String until = database.text(LAST_DELIVERY, diagnosis.outbox.table());
-      // Remember the start of the gap now, because a schema before V12 does not store it. Later
-      // heartbeats say nothing about the gap.
+      // Remember the time of the last acknowledged heartbeat, which is the start of the possible gap. A schema before V12 does not store that start. It must be read before the repair, because new heartbeats follow the repair and say nothing about the gap.
       if (until != null
           && !diagnosis.gaps.isEmpty()
           && Outbox.isUsablePublication(diagnosis.outbox.publication())) {
@@ -155,7 +154,7 @@ public final class RecoverCommand extends Subcommand {
                 .toList());
     Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
     if (!plan.isEmpty()) {
-      // Warn about the standbys first, because a step that reads the slot waits for them too.
+      // If the slots are waiting for standbys, warn about that before the plan runs, because a step that reads a slot would wait for those standbys too.
       diagnoses.forEach(each -> each.standbys.forEach(context.output()::warning));
     }
     boolean applied = change.apply(plan);
@@ -213,7 +212,7 @@ public final class RecoverCommand extends Subcommand {
   private void checkPreconditions(Context context, Diagnosis diagnosis) throws SQLException {
     Readers readers = diagnosis.readers;
     if (!diagnosis.faults.isEmpty()) {
-      // Refuse the slot of another database now, before a connector is stopped.
+      // outbox_recovery_slots raises an error if a slot belongs to another database. Call it here, so that the command is refused before it has stopped a connector.
       context
           .database()
           .executeScript(
@@ -306,7 +305,7 @@ public final class RecoverCommand extends Subcommand {
   }
 
   /**
-   * Fails unless every confirmed connector is running. After a repair it waits for that, because
+   * Fails unless every connector that is known to read these outboxes is running. After a repair, it waits for the connectors to run, because
    * OutboxCdcSource restarts a failed task by itself once its checks pass.
    */
   private static void requireRunning(Control control, List<Diagnosis> diagnoses, boolean applied)

@@ -63,7 +63,7 @@ public final class ExplicitTopicsOption {
           "if its consumers read plain text, add --set %s=%s"
               .formatted(key, OutboxConverter.class.getName()));
     }
-    // For text, this converter writes the same bytes as StringConverter.
+    // Replacing StringConverter is safe, because OutboxConverter writes the same bytes for text.
     config.put(key, OutboxConverter.class.getName());
   }
 
