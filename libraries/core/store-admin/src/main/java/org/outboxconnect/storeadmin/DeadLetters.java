@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A selection of dead letters. Those that arrive after it was made are never part of it. */
+/** A selection of dead letters. It never includes dead letters that arrive after the selection was made. */
 public interface DeadLetters {
 
   /** Lists up to {@code limit} of the selected dead letters, oldest first. */
@@ -14,7 +14,7 @@ public interface DeadLetters {
   List<Count> counts();
 
   /**
-   * Asks the consumers to redrive the selected dead letters, and the records that wait behind them.
+   * Asks the consumers to redrive the selected dead letters, and the later records with the same keys that wait behind them.
    */
   void requestRetry();
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Administers one outbox. */
 public interface OutboxAdmin extends Installable {
 
-  /** The outbox's name as the user wrote it, or on PostgreSQL with its schema. */
+  /** The outbox's name as the user wrote it. On PostgreSQL, the name is qualified with its schema. */
   String name();
 
   /** Reads the outbox's current state. This is fast, however many events are stored. */
@@ -71,13 +71,11 @@ public interface OutboxAdmin extends Installable {
   /**
    * The state of an outbox. Ages are by the store's clock.
    *
-   * @param waiting unpublished events, counted up to 100,000; under CDC, or without the privilege
-   *     to count them, only the fallback rows and the held events
+   * @param waiting the number of unpublished events, counted up to 100,000. With a CDC relay, or if the login lacks the privilege to count unpublished events, the number includes only the fallback rows and the held events.
    * @param oldestAge the age of the oldest unpublished event that is not a replay; zero if there is
    *     none
    * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind a parked event still count
-   * @param oldestParked the oldest parked event; null if none is parked, or without the privilege
-   *     to read it
+   * @param oldestParked the oldest parked event; null if none is parked, or if the login lacks the privilege to read it
    * @param lastErrorAge the age of the last publish error; null if there has been none
    * @param instances the running relays, each with the number of its buckets
    */
@@ -124,7 +122,7 @@ public interface OutboxAdmin extends Installable {
    * @param kind {@code polling}, {@code cdc}, {@code switching} or {@code unknown}
    * @param isSetUp false as long as neither a relay nor a publication has ever included the outbox
    * @param reportsProgress whether the relay reports its progress; if not, the delay is unknown,
-   *     and the oldest age is that of the fallback rows
+   *     and {@link Status#oldestAge} is the age of the oldest fallback row
    * @param problemCode the code of the first finding, if that finding's rule is {@code
    *     outbox-problem}
    * @param findings the findings that only this kind of store can have
@@ -138,7 +136,7 @@ public interface OutboxAdmin extends Installable {
       @Nullable String problemCode,
       List<Finding> findings) {}
 
-  /** A relay that holds buckets. */
+  /** A running polling relay, and the number of buckets whose events it publishes. */
   record Instance(String name, int buckets) {
     @Override
     public String toString() {

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The events of one outbox that wait for an operator. */
+/** The parked events of one outbox, which wait until an operator retries or discards them. */
 public interface ParkedEvents {
 
   /** The columns that can be corrected. */
@@ -58,13 +58,12 @@ public interface ParkedEvents {
   void release(List<String> ids);
 
   /**
-   * Discards these events, if they are still parked. An event that is stored is marked as
-   * published.
+   * Discards these events, if they are still parked. If the outbox still stores such an event, the event is marked as published so that the relay does not send it.
    */
   void discard(List<String> ids);
 
   /**
-   * Gives access to the parked events together with those that are waiting. It is empty if the
+   * Gives access to the parked events together with the other stored events that have yet to be delivered. The result is empty if the
    * installed schema cannot list them.
    */
   default Optional<PendingEvents> pending() {

@@ -15,13 +15,12 @@ public interface PendingEvents {
   void forEach(boolean withContent, Consumer<Pending> action);
 
   /**
-   * Discards the selected events, and returns their number. An event that is in flight can still
-   * arrive.
+   * Discards the selected events, and returns their number. An event that the relay is already sending can still reach Kafka.
    */
   long discard(boolean withContent, Predicate<Pending> selected);
 
   /**
-   * Corrects and releases the selected events, and returns their number. Both functions receive the
+   * Corrects the selected events, lets the relay retry them, and returns their number. Both functions receive the
    * events with their content.
    *
    * @param correction returns the new texts for some of {@link ParkedEvents#COLUMNS}
@@ -47,7 +46,7 @@ public interface PendingEvents {
    * An event that has yet to be delivered.
    *
    * @param reason why it is parked, or awaits its topic
-   * @param aggregate a key that is equal for events that are published in order
+   * @param aggregate a key that identifies the event's aggregate; events with the same key are published in order
    * @param topic its topic; null unless the relay has recorded it
    * @param content its headers and payload, which may be null unless they were requested
    */

@@ -4,7 +4,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Builds and merges the value that a store keeps beside a replayed or discarded event. */
+/** Builds the value that a store keeps beside a replayed or discarded event. For a replay, which sends a published event again, the value is a JSON object with the headers that {@link #merge} adds to the event's own. For a discarded event, it is {@link #DISCARDED}. */
 public final class ReplayHeaders {
 
   /**

@@ -18,7 +18,7 @@ public interface Replays {
   /**
    * Prepares a replay of the selected published events that exist now. It changes nothing.
    *
-   * @param label identifies the selection when the same command is repeated
+   * @param label a text that describes the selection; a request with the same label and consumer counts as a repetition of the same command
    * @param again whether to send the events even if this command has sent them
    */
   Prepared prepare(
@@ -29,7 +29,7 @@ public interface Replays {
     return Optional.empty();
   }
 
-  /** Records a replay's {@link #rate}, unless the installed version cannot store it. */
+  /** Records a replay's {@link #rate}, unless the installed version of the schema cannot store it. */
   default void recordRate(Run run, int rate) {}
 
   /** Hands the next events to the relay, and returns the new state. */
@@ -53,7 +53,7 @@ public interface Replays {
    *
    * @param id the value of the header {@code outboxReplayId}
    * @param state {@code running}, {@code completed} or {@code cancelled}
-   * @param selection its label
+   * @param selection the label that was passed to {@link Replays#prepare}
    * @param sent how many events it has sent; this ends below {@code events} if some were deleted
    *     before their turn
    */

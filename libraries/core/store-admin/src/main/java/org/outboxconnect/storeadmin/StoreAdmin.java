@@ -55,7 +55,7 @@ public interface StoreAdmin extends AutoCloseable {
   List<Finding> check();
 
   /**
-   * Returns the findings that are too expensive for every poll, for example because they need a scan of all stored events. {@code doctor} asks for them, and {@code status} after a query has failed.
+   * Returns the findings that are too expensive to compute on every periodic check, for example because they need a scan of all stored events. {@code outboxctl doctor} asks for these findings, and {@code outboxctl status} does so after one of its queries has failed.
    */
   default List<Finding> inspect() {
     return List.of();

@@ -39,7 +39,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
    * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
    * @param user overrides the user in the URL, as {@code password} overrides its password
-   * @throws IllegalArgumentException if a part of the password could be taken for the address
+   * @throws IllegalArgumentException if the URL is malformed, for example so that a part of the password could be mistaken for the address
    */
   public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
     String url = text.strip();
@@ -69,7 +69,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Like {@link #parse}, for a tool. The environment supplies what the URL lacks: {@code PG*}
+   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the URL lacks: {@code PG*}
    * variables and the password file for PostgreSQL, and {@link #completedFrom} for other stores.
    */
   public static StoreUrl resolve(
@@ -94,7 +94,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     boolean isQuery = !name.group(1).equals(";");
     int next = url.indexOf(isQuery ? '&' : ';', name.end());
     String value = url.substring(name.end(), next < 0 ? url.length() : next);
-    // Of the drivers that accept such parameters, only MySQL's and PostgreSQL's decode them.
+    // Of the drivers that accept such parameters, only MySQL's and PostgreSQL's percent-decode the values, so the values in other JDBC URLs are taken literally.
     boolean isEncoded = url.matches("(?s)jdbc:(mysql|postgresql):.*") || !url.startsWith("jdbc:");
     login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
     return withoutLoginParameters(

@@ -7,8 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a class as an event that goes through the outbox. One of its members is an {@link
- * AggregateId}. Publish it with {@link Outbox}, with Spring's {@code ApplicationEventPublisher}, or
+ * Marks a class as an event that goes through the outbox. One of its members must be annotated with {@link AggregateId}. Publish the event with {@link Outbox}, with Spring's {@code ApplicationEventPublisher}, or
  * as a domain event of Spring Data.
  */
 @Documented
@@ -26,8 +25,8 @@ public @interface AggregateEvent {
   String topic() default "";
 
   /**
-   * The event type, by which listeners select it. The default is the simple class name. Subclasses
-   * inherit it, so leave it out on an interface or base class whose subtypes are different events.
+   * The event type, by which listeners select the events that they handle. The default is the simple class name. Subclasses
+   * inherit an explicit type, so omit this attribute on an interface or base class whose subtypes are different events.
    */
   String type() default "";
 

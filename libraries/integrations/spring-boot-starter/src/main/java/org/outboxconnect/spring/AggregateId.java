@@ -8,8 +8,7 @@ import java.lang.annotation.Target;
 
 /**
  * Marks the record component, field or getter of an {@link AggregateEvent} that identifies its
- * aggregate. Its {@code toString()} is the record key, and events with one key stay in order. For a
- * record with one component, the key is that component.
+ * aggregate. The {@code toString()} of the member's value is the key of the Kafka record, and events with the same key stay in order. If the value is a Java record with one component, the key is that component.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

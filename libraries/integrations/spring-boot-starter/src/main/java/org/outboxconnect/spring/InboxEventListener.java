@@ -11,7 +11,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 /**
  * Applies each event from Kafka once. The method runs in a Spring transaction that also records the
  * event in the inbox. If it throws, the transaction rolls back and the event is retried, then
- * dead-lettered. After a failure to connect to another service, its partition waits instead.
+ * dead-lettered. If the method has failed to connect to another service, the event is not dead-lettered. Instead, the event's partition waits until the service is available.
  *
  * <p>{@code @Transactional("name")} selects another transaction manager. The inbox row is then
  * written to that manager's database.
@@ -28,8 +28,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 public @interface InboxEventListener {
 
   /**
-   * The consumer's name in the inbox, which is also its Kafka group. Methods with the same name
-   * share one consumer. Changing it makes every event look new. May contain placeholders.
+   * The consumer's name in the inbox, which is also its Kafka group. Methods that give the same consumer name share one consumer. Changing the name makes every event look new. May contain placeholders.
    */
   String consumer();
 

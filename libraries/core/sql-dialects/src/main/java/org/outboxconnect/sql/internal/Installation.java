@@ -10,9 +10,7 @@ import org.outboxconnect.storeadmin.Finding;
 /**
  * Installs, checks and removes the tables of one outbox, or of the inbox.
  *
- * <p>DDL commits at once on most databases. Each statement can therefore be repeated, and a version
- * is recorded after its statements. That lets a later call resume, and concurrent calls need no
- * lock.
+ * <p>DDL commits at once on most databases. An installation can therefore be interrupted halfway. For that reason, each statement is safe to repeat, and a schema version is recorded only after its statements have run. A later call can then resume the installation, and concurrent calls need no lock. The versions are recorded in the version table, which all outboxes and the inbox of a schema share.
  */
 public record Installation(Table table, boolean isInbox) {
 
@@ -87,7 +85,7 @@ public record Installation(Table table, boolean isInbox) {
     return true;
   }
 
-  /** Applies what is missing, in autocommit, and returns the earlier version. */
+  /** Creates what is missing, on a connection in autocommit, and returns the version that was installed before the call. */
   public int migrate(Sql sql) throws SQLException {
     if (isCurrent(sql)) {
       return latest();
@@ -99,7 +97,7 @@ public record Installation(Table table, boolean isInbox) {
 
   /**
    * Returns the statements that install, upgrade or repair the tables. It throws if a table of the
-   * application has one of their names.
+   * application has the same name as one of these tables.
    */
   public List<String> statements(Sql sql) throws SQLException {
     List<String> statements = missing(sql);
@@ -149,7 +147,7 @@ public record Installation(Table table, boolean isInbox) {
 
   /**
    * Returns the statements that create or repair one table. A table with missing columns is
-   * repaired only if its version is recorded, because nothing else proves that it is ours.
+   * repaired only if the version that adds the table is recorded as installed, because nothing else proves that the table belongs to this library and not to the application.
    */
   private List<String> statements(Sql sql, Definition definition, boolean isRecorded)
       throws SQLException {
@@ -211,8 +209,7 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Refuses a name that differs only in case from an installed one. Depending on the database, the
-   * two would share their tables or their constraints.
+   * Refuses a table name that differs only in case from the name of an existing installation. Depending on the database, the two installations would share their tables or their constraints.
    */
   private void requireSameSpelling(Sql sql) throws SQLException {
     for (String name :
@@ -312,7 +309,7 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Finds what is wrong with the application's own tables. This takes longer than checking an
+   * Reports the application's own tables that are not transactional. Only MySQL and MariaDB are checked. This takes longer than checking an
    * installation.
    */
   public static List<Finding> checkOtherTables(Sql sql) throws SQLException {

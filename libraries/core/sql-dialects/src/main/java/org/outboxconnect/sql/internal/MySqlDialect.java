@@ -35,8 +35,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Computes the time from UTC_TIMESTAMP. UNIX_TIMESTAMP would be ambiguous in the hour that a time
-   * zone repeats.
+   * Computes the time from UTC_TIMESTAMP. UNIX_TIMESTAMP is not used, because it would be ambiguous during the hour that repeats when daylight saving time ends.
    */
   @Override
   public String nowMicros() {
@@ -49,8 +48,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Returns LONGTEXT. JSON would round numbers, and TEXT is truncated silently without a strict
-   * sql_mode.
+   * Returns LONGTEXT. The alternatives can change the data: the type JSON would round numbers, and TEXT silently truncates a long value unless sql_mode is strict.
    */
   @Override
   public String longTextType() {
@@ -80,8 +78,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Checks the digits with UNHEX. The condition has to be cheap, because the server also evaluates
-   * it each time a row is marked as published.
+   * Checks the digits with UNHEX. The condition has to be cheap, because it is part of a CHECK constraint of the outbox table, which the server also evaluates each time a row is marked as published.
    */
   @Override
   public String isHex(String text, int digits) {
@@ -104,7 +101,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Orders by position alone. With both columns, MySQL would sort the whole backlog for each batch.
+   * Orders unpublished rows by {@code position} alone. With the default order, {@code published_at, position}, MySQL would sort the whole backlog for each batch.
    */
   @Override
   public String unpublishedOrder() {
@@ -129,7 +126,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   public SqlFailure classify(SQLException error) {
     if (error.getErrorCode() <= 0
         && String.valueOf(error.getMessage()).contains("max_allowed_packet")) {
-      return SqlFailure.TOO_LARGE; // the driver has refused to send it
+      return SqlFailure.TOO_LARGE; // the driver has refused to send the statement
     }
     return switch (error.getErrorCode()) {
       case 1062 -> SqlFailure.DUPLICATE_KEY;
@@ -177,7 +174,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     }
     String lost =
         "A crash of the machine can undo commits whose events are published or whose Kafka offsets are committed";
-    if (row.getInt(2) != 1 && row.getInt(2) != 3) { // MariaDB's 3 flushes even more
+    if (row.getInt(2) != 1 && row.getInt(2) != 3) { // 1 is durable, and so is MariaDB's value 3, which flushes even more often
       findings.add(
           new Finding(
               false,
@@ -216,7 +213,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
    */
   private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
     Matcher options = OPTIONS.matcher(definition(sql, table));
-    if (!options.find()) { // modes such as ANSI omit the options
+    if (!options.find()) { // with an sql_mode such as ANSI, the output omits the table options
       String mode = sql.query("SELECT @@SESSION.sql_mode", row -> row.getString(1)).get(0);
       sql.update("SET SESSION sql_mode = ''");
       try {
@@ -263,8 +260,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Finds the application's own tables that are not transactional. Their changes would outlast the
-   * rollback of their events.
+   * Finds the application's own tables that are not transactional. A rollback would undo a transaction's events, but not its changes to such a table.
    */
   List<Finding> checkOtherTables(Sql sql) throws SQLException {
     return sql.query(

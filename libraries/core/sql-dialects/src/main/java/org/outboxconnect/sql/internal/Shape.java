@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.outboxconnect.sql.SqlFailure;
 
-/** Compares an existing table with the definition that has its name. */
+/** Compares an existing table with the {@link Definition} of the same name, to tell a table that the migrations created from an unrelated table of the application. */
 final class Shape {
 
   /**
@@ -82,7 +82,7 @@ final class Shape {
     }
     try (ResultSet views =
         database.getTables(catalog, schema, stored.name(), new String[] {"VIEW"})) {
-      while (views.next()) { // in the pattern, an underscore matches any character
+      while (views.next()) { // Compare the names, because getTables treats an underscore as a wildcard.
         if (table.name().equalsIgnoreCase(views.getString("TABLE_NAME"))) {
           return true;
         }

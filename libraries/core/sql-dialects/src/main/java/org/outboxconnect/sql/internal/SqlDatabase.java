@@ -34,10 +34,10 @@ public final class SqlDatabase implements AutoCloseable {
   private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
   /**
-   * Creates a database that keeps the connections of a {@link UrlDataSource} open. Any other data
+   * Creates an instance that keeps the connections of a {@link UrlDataSource} open. Any other data
    * source is assumed to be a pool, and gets each connection back at once and unchanged.
    *
-   * @param timeout how long to wait for one answer; zero for the data source's own setting
+   * @param timeout how long to wait for each response from the database; zero for the data source's own setting
    */
   public SqlDatabase(DataSource source, Duration timeout) {
     this.source = source;
@@ -59,7 +59,7 @@ public final class SqlDatabase implements AutoCloseable {
     for (;
         last != null && System.nanoTime() - last.sinceNanos > IDLE_NANOS;
         last = idle.pollFirst()) {
-      close(last.sql.connection()); // the server or a firewall may have dropped it
+      close(last.sql.connection()); // the server or a firewall may have dropped a connection that was idle this long
     }
     Connection connection = last == null ? source.getConnection() : last.sql.connection();
     try {
@@ -96,8 +96,7 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   /**
-   * Makes the pool discard a connection. After a switchover, it would otherwise lend connections to
-   * the former primary until they expire.
+   * Makes the pool discard a connection. Without this, after a switchover the pool would keep lending connections that lead to the former primary, which is read-only, until those connections expire.
    */
   private static void evict(Connection connection) {
     try (connection;
@@ -115,7 +114,7 @@ public final class SqlDatabase implements AutoCloseable {
     T on(Connection connection) throws SQLException;
   }
 
-  /** Lends a pool's connection in autocommit at READ COMMITTED, and returns it as it was. */
+  /** Runs the work on a connection from the pool, in autocommit at READ COMMITTED. It restores both settings before it gives the connection back. */
   public static <T> T borrow(DataSource pool, Borrower<T> work) throws SQLException {
     try (Connection connection = pool.getConnection()) {
       boolean autoCommit = connection.getAutoCommit();

@@ -27,7 +27,7 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Derives the bucket from the last two characters. SQLite has no hash function, and IDs differ
+   * Derives the bucket from the last two characters of the aggregate ID. SQLite has no hash function, and IDs differ
    * most in their last characters.
    */
   @Override
@@ -64,7 +64,7 @@ record SqliteDialect() implements SqlDialect {
 
   /**
    * Warns if the connection's transactions begin without the write lock. A connection in autocommit
-   * is exempt: it is the relay's or a tool's, and begins no transaction.
+   * is exempt: it belongs to the relay or to a tool, and begins no transaction.
    */
   @Override
   public List<Finding> check(Connection connection, List<String> tables) throws SQLException {

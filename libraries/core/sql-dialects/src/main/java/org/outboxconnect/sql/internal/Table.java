@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.InvalidInputException;
 
 /**
- * The name of a table, which needs no quotes on any database.
+ * A table name that needs no quotes on any database.
  *
  * @param schema its schema; null for the connection's own
  */
@@ -16,8 +16,7 @@ public record Table(@Nullable String schema, String name) {
       Pattern.compile("(?:([A-Za-z_]\\w{0,63})\\.)?([A-Za-z_]\\w{0,62})");
 
   /**
-   * The maximum length of an outbox's name. It leaves room for the suffixes within MySQL's limit of
-   * 64 characters.
+   * The maximum length of an outbox's name. The names of the outbox's other tables and of its indexes add a suffix to this name, and must stay within MySQL's limit of 64 characters.
    */
   private static final int MAX_OUTBOX_LENGTH = 48;
 

@@ -65,7 +65,7 @@ public final class UrlDataSource implements DataSource {
             return driver;
           }
         } catch (SQLException cannotParse) {
-          // Another driver may accept it.
+          // This driver cannot parse the URL, but another driver may accept it.
         }
       }
     }
@@ -87,7 +87,7 @@ public final class UrlDataSource implements DataSource {
     properties.compute("user", (key, none) -> user);
     properties.compute("password", (key, none) -> password);
     if (url.scheme()
-        .matches("jdbc:(mysql|mariadb)")) { // by default, a server that hangs blocks forever
+        .matches("jdbc:(mysql|mariadb)")) { // without timeouts, these drivers wait forever for a server that hangs
       properties.setProperty("connectTimeout", "10000");
       properties.setProperty("socketTimeout", "10000");
     }

@@ -34,7 +34,7 @@ final class AmbiguousFlags {
     try {
       meant = environment.getProperty(flag.property, Boolean.class);
     } catch (ConversionException notABoolean) {
-      return; // then nothing shows what was meant
+      return; // Spring cannot read the value as a boolean either, so there is nothing to compare.
     }
     String text = environment.getProperty(flag.property, "");
     if (meant != null && meant != flag.isOn.test(text)) {

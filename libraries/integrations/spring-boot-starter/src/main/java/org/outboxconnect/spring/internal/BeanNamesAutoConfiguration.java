@@ -60,7 +60,7 @@ public final class BeanNamesAutoConfiguration {
     public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
       if (beans instanceof DefaultListableBeanFactory factory
           && factory.isAllowBeanDefinitionOverriding()) {
-        return; // the application may rely on one bean for each name
+        return; // Rename nothing. An application that allows overriding may rely on one bean replacing the other.
       }
       for (String name : USUAL) {
         if (beans.containsBeanDefinition(name)) {

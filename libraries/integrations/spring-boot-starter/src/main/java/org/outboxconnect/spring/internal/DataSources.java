@@ -17,7 +17,7 @@ public final class DataSources {
 
   private DataSources() {}
 
-  /** The key under which a transaction manager binds its connection. */
+  /** Returns the data source that a transaction manager uses as the key when it binds its connection to the thread. */
   public static DataSource resourceKey(DataSource source) {
     return source instanceof TransactionAwareDataSourceProxy proxy
         ? requireNonNull(proxy.getTargetDataSource())
@@ -58,8 +58,7 @@ public final class DataSources {
   }
 
   /**
-   * Returns the target that the router now selects on this thread; empty if it refuses the current
-   * key.
+   * Returns the target that the router now selects on this thread; empty if the router rejects the thread's current lookup key.
    */
   public static Optional<Object> currentTarget(AbstractRoutingDataSource router) {
     try {

@@ -13,7 +13,7 @@ import org.outboxconnect.client.consumer.InboxSource;
 public interface IdempotentConsumers {
   /** Describes a listener container whose inbox is in an SQL database. */
   record Reader(InboxSource source, DataSource database, Map<String, Object> kafka) {
-    /** Omits the settings, which may contain passwords. */
+    /** Omits the Kafka client settings, which may contain passwords. */
     @Override
     public String toString() {
       return source.toString();
@@ -32,8 +32,7 @@ public interface IdempotentConsumers {
   List<String> unsafe();
 
   /**
-   * Calls the listeners of the record's topic, and returns whether there are any. The test kit uses
-   * it.
+   * Calls the listeners of the record's topic, and returns whether there are any. The test kit uses this method to deliver records without Kafka.
    */
   boolean deliver(ConsumerRecord<Object, Object> record);
 

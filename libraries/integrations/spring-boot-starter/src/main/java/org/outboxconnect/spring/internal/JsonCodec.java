@@ -56,7 +56,7 @@ public final class JsonCodec {
     return serializer;
   }
 
-  /** Reads a payload. The exception's message may quote it. */
+  /** Reads a payload. If that fails, the exception's message may quote the payload. */
   public <T> T read(String json, Class<T> type) {
     try {
       return type.cast(reader.read(json, type));

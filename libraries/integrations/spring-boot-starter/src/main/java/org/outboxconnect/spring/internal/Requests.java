@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 public final class Requests {
 
   /**
-   * How many stack frames are searched. A template is about 12 frames away, and more with the
-   * application's post-processors.
+   * How many stack frames are searched. The template's call is about 12 frames up the stack, and further if the application has added post-processors.
    */
   private static final int TEMPLATE_DEPTH = 42;
 
@@ -24,7 +23,7 @@ public final class Requests {
   private Requests() {}
 
   /**
-   * Runs a send. If none of the record's headers can be a correlation ID, {@link #isSending} skips
+   * Runs a send. A request always has a header with a correlation ID. If the record has no headers other than trace headers, it cannot be a request, so {@link #isSending} skips
    * its slow search of the stack during that send.
    */
   public static <T> T send(Stream<String> headers, Callable<T> send) throws Exception {

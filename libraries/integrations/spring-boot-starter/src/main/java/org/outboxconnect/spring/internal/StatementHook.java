@@ -111,13 +111,13 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     String name = method.getName();
     if (name.equals("hashCode")) {
       return System.identityHashCode(proxy);
-    } else if (name.equals("equals")) { // equal the original, or Spring would close it as a foreign connection
+    } else if (name.equals("equals")) { // The proxy must equal the original connection. If it did not, Spring would treat the connection as unrelated to the transaction, and close it.
       return arguments != null
           && (proxy == arguments[0] || original.getConnection().equals(arguments[0]));
     } else if (name.equals("getTargetConnection")) {
       return original.getConnection();
     } else if (name.equals("close") && hasEnded) {
-      return null; // ignore a callback's release; the transaction manager closes the original
+      return null; // Ignore a close by a transaction callback, because the transaction manager closes the original connection.
     } else if (STATEMENTS.contains(name)) {
       fire();
     }
@@ -129,8 +129,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Disables the hook and restores the original connection. The manager returns that connection to
-   * its data source, which may compare it by identity.
+   * Disables the hook and restores the original connection. The transaction manager must give the original back to its data source, and not the proxy, because the data source may compare connections by identity.
    */
   @Override
   public void afterCompletion(int status) {
@@ -197,7 +196,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
         try {
           if (runsEarly
               && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) { // not a lazy connection proxy
+              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) { // skip a lazy proxy, which must not connect yet
             hook.fire();
           }
         } catch (SQLException broken) {

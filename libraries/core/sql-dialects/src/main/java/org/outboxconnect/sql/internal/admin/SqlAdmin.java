@@ -19,7 +19,7 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreAdminException.Kind;
 
-/** The outboxes and the inbox in the schema of a URL. */
+/** Administers the outboxes and the inbox in the schema that a database URL selects. */
 public record SqlAdmin(SqlDatabase database) implements StoreAdmin {
 
   @Override

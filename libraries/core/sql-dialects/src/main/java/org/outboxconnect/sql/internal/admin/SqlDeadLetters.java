@@ -19,7 +19,7 @@ import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.DeadLetters.Count;
 
-/** Selected rows of {@code inbox_parked}. */
+/** A selection of dead letters, which an SQL database stores as rows of {@code inbox_parked}. */
 final class SqlDeadLetters implements DeadLetters {
 
   private static final Pattern POSITION = Pattern.compile("([^:]+):(\\d{1,9}):(\\d{1,15})");
@@ -51,7 +51,7 @@ final class SqlDeadLetters implements DeadLetters {
 
   /**
    * Returns the SQL condition for one ID, and adds its parameters. A record without a valid message
-   * ID is identified by its position.
+   * ID is identified by its position in Kafka, written as {@code topic:partition:offset}.
    */
   private String condition(String id) {
     Matcher position = POSITION.matcher(id);
@@ -129,14 +129,13 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * Applies a statement to the selected rows, and requests a retry of the records that wait behind
-   * them. Both happen in one transaction, so that a consumer does not retry a later record before
+   * Applies a statement to the selected rows, and requests a retry of the records that wait behind them, which are later records with the same key. Both happen in one transaction, so that a consumer does not retry a later record before
    * the change. Returns the rows' keys, as parameters of {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
     return admin.call(
         sql -> {
-          sql.connection().setAutoCommit(false); // after a failure, the connection is closed
+          sql.connection().setAutoCommit(false); // No rollback is needed, because a failure closes the connection.
           List<List<String>> keys =
               sql.query(
                   "SELECT DISTINCT consumer, key_hash, topic FROM %s%s AND key_hash IS NOT NULL"

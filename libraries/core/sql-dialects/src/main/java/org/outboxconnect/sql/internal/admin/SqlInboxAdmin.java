@@ -11,7 +11,7 @@ import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.InboxAdmin;
 
-/** The inbox and the tables of its consumers. */
+/** Administers the inbox of an SQL database, including the tables that hold its consumers' progress and dead letters. */
 final class SqlInboxAdmin extends SqlInstallable implements InboxAdmin {
 
   SqlInboxAdmin(SqlAdmin admin, Table table) {

@@ -13,7 +13,7 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.RecordedReplays;
 import org.outboxconnect.storeadmin.Replays;
 
-/** One outbox table. */
+/** Administers one outbox table of an SQL database. */
 final class SqlOutboxAdmin extends SqlInstallable implements OutboxAdmin {
 
   private static final int MAX_COUNTED = 100_000;

@@ -15,7 +15,7 @@ import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** The unpublished rows of an outbox. Each is changed in its own transaction. */
+/** The unpublished rows of an outbox. Each row is changed in its own transaction. */
 record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
 
   private static final String PAGE =
@@ -71,7 +71,7 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
 
   /**
    * Applies a change to each pending event, and returns the sum of the results. Parked events are
-   * changed last, because the relay then sends the events that have waited behind them.
+   * changed last, because changing a parked event lets the relay send the events that wait behind it, and those events must have been changed by then.
    */
   private long sum(boolean withContent, ToLongFunction<Pending> change) {
     AtomicLong changed = new AtomicLong();

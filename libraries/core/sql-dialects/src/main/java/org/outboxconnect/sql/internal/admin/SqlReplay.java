@@ -100,7 +100,7 @@ final class SqlReplay implements OutboxAdmin.Replay {
   /**
    * {@inheritDoc}
    *
-   * <p>It skips the rows that another process has already taken for the same replay.
+   * <p>It skips the rows that another process has already made unpublished for the same replay.
    */
   @Override
   public int advance(int limit) {

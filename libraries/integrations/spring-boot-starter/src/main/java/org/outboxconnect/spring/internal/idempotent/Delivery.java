@@ -31,7 +31,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   private final @Nullable Acknowledgment target;
 
   /**
-   * The records that the method was given. The indexes that the method passes refer to this list.
+   * The records that the method was given. The indexes that the method passes to {@code acknowledge} and {@code nack} refer to this list.
    */
   List<? extends ConsumerRecord<?, ?>> given = List.of();
 
@@ -74,7 +74,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     return CURRENT.get();
   }
 
-  /** Calls the listener. If that throws, nothing is acknowledged, and the error handler decides. */
+  /** Calls the listener. If that throws, nothing is acknowledged, and the container's error handler decides what happens to the records. */
   void run(Runnable listener) {
     Delivery outer = CURRENT.get();
     CURRENT.set(this);
@@ -82,11 +82,11 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      runAfterCallbacks(); // also if a transaction callback threw after the commit, before acknowledging
+      runAfterCallbacks(); // This must also run if a transaction callback threw after the commit, before the records were acknowledged.
     }
     synchronized (this) {
       isRunning = false;
-      if (!isInTransaction) { // an open transaction is the container's; afterCompletion then sends
+      if (!isInTransaction) { // A transaction that is still open belongs to the container. In that case, afterCompletion sends the acknowledgment.
         sendDeferred();
       }
     }
@@ -107,8 +107,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Resets the state for a new call of the method, which a retrying interceptor can call several
-   * times.
+   * Resets the state for a new call of the method. A retrying interceptor can call the method several times during one delivery.
    */
   synchronized void begin() {
     isInTransaction = true;
@@ -177,7 +176,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     return isRejected;
   }
 
-  /** The records before the index of a {@code nack}. */
+  /** Returns the positions of the given records that precede the index that the method passed to {@code nack}. */
   synchronized Set<RecordPosition> beforeRejected() {
     return given.stream()
         .limit(Math.max(0, rejectedAt))

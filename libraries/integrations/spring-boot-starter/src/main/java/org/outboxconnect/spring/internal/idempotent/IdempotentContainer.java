@@ -75,8 +75,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Removes the proxy of the container's advice chain from a listener. The container applies that
-   * chain again to each listener that it is given.
+   * Removes the proxy of the container's advice chain from a listener. The container applies that chain to each listener that it is given, so the advice would run twice if the proxy stayed.
    */
   private Object unproxied(Object listener) {
     ContainerProperties properties = container.getContainerProperties();
@@ -86,7 +85,7 @@ final class IdempotentContainer {
         : listener;
   }
 
-  /** The original listener, and all that it delegates to. */
+  /** Returns the application's listener, followed by the chain of listeners that it delegates to. */
   List<Object> adapters() {
     List<Object> adapters = new ArrayList<>(List.of(original));
     while (adapters.get(adapters.size() - 1) instanceof DelegatingMessageListener<?> delegating) {
@@ -95,7 +94,7 @@ final class IdempotentContainer {
     return adapters;
   }
 
-  /** Wraps the container's listener. */
+  /** Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the records of each call available for the inbox. */
   void install() {
     SpringInternals.CONSUMER_FACTORY.verify();
     Object adapter = adapters().get(adapters().size() - 1);
@@ -114,8 +113,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Whether the container still has the installed listener; false if the application has replaced
-   * it. It may be inside the adapter that retry topics add later.
+   * Whether the container still has the wrapper that {@link #install} has set; false if the application has replaced it. The wrapper may be inside an adapter that Spring Kafka adds later for retry topics.
    */
   boolean isInstalled() {
     return listener().equals(installed)
@@ -132,7 +130,7 @@ final class IdempotentContainer {
     return isBatch;
   }
 
-  /** Returns the binding of the called method; null for a method of another listener. */
+  /** Returns the {@link InboxBinding} that connects the called method to its inbox; null for a method of another listener. */
   @Nullable InboxBinding bindingOf(MethodInvocation call) {
     InboxBinding binding = bindings.get(call.getMethod());
     return binding != null

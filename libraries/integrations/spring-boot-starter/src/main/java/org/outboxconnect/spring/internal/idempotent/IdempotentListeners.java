@@ -66,7 +66,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
         new DefaultPointcutAdvisor(
             new AnnotationMatchingPointcut(null, Idempotent.class, true), new InboxAdvice());
     setProxyTargetClass(true);
-    setOrder(Ordered.LOWEST_PRECEDENCE - 1); // before Spring Kafka reads the bean
+    setOrder(Ordered.LOWEST_PRECEDENCE - 1); // run before Spring Kafka's post-processor, so that it sees the bean with the advice
   }
 
   @Override
@@ -88,8 +88,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Adds the container post-processor to a listener that has {@link Idempotent} methods. Spring
-   * Kafka calls it for each {@code @KafkaListener} of the bean that was just processed.
+   * Adds the container post-processor to a listener that has {@link Idempotent} methods. Spring Kafka calls this method for each {@code @KafkaListener} of the bean that was just processed.
    */
   @Override
   public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement element) {
@@ -147,8 +146,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks the listeners at a time when their containers exist, and none has started. Unlike an
-   * application event, this call never comes from a child context.
+   * Checks the listeners at a time when their containers exist, and none has started. The check uses this lifecycle method instead of an application event, because such an event can also come from a child context.
    */
   @Override
   public void start() {
@@ -172,8 +170,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks that Spring Kafka has passed every {@link Idempotent} listener to this enhancer.
-   * Otherwise the method would run without its inbox.
+   * Checks that Spring Kafka has passed every {@link Idempotent} listener to {@link #apply}. A listener method that was not passed would run without its inbox.
    */
   private void requireEnhanced() {
     List<IdempotentMethod> missed;
@@ -241,7 +238,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
               container, main == null ? bind(container.getGroupId()) : main.bindings, main);
       hooked.install();
       main = main == null ? hooked : main;
-      if (hasStarted) { // a lazy or prototype bean
+      if (hasStarted) { // a lazy or prototype bean creates its container after start() has checked the others
         checks.check(List.of(hooked), containers);
       }
       containers.add(hooked);

@@ -100,7 +100,7 @@ record InboxBinding(
     if (source.isPresent()) {
       String schema = properties.getInbox().getSchema();
       if (context.getBeanProvider(DataSource.class).stream().count()
-          > 1) { // a sole data source is the primary, which already has its inbox
+          > 1) { // With only one data source, nothing needs installing here, because the migrations at start cover the primary data source.
         context
             .getBeanProvider(Migrations.class)
             .ifAvailable(migrations -> migrations.migrateInbox(source.get()));
@@ -134,14 +134,13 @@ record InboxBinding(
     return ClassUtils.isPresent(name, InboxBinding.class.getClassLoader());
   }
 
-  /** The topic's own name, and its original one if it is mirrored. */
+  /** Returns the topic's name. If the topic is configured as a mirror of another topic, it also returns the name of that original topic. */
   Stream<String> namesOf(String topic) {
     return Stream.of(topic, mirroredTopics.getOrDefault(topic, topic)).distinct();
   }
 
   /**
-   * The IDs that the inbox records, one for each of the topic's names. The record is a duplicate if
-   * any is known.
+   * Returns the IDs under which the inbox stores a record, one for each name that {@link #namesOf} returns for its topic. The record is a duplicate if the inbox already has any of these IDs.
    */
   List<UUID> identify(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
@@ -190,8 +189,7 @@ record InboxBinding(
 
   /**
    * Returns a record's ID under one name of its topic, from its business key, its event ID or its
-   * position. A position always uses the topic that was read: a mirror has other offsets, so its
-   * position could match another record of the original topic.
+   * position. An ID from a position always uses the topic that was read, and never the name of a mirror's original topic. A mirror has its own offsets, so the same position in the original topic could belong to a different record.
    */
   private static UUID idIn(
       String topic, @Nullable String key, ConsumerRecord<?, ?> record, Origin origin) {

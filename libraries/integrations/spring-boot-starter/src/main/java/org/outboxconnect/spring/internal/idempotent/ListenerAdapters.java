@@ -41,8 +41,7 @@ final class ListenerAdapters {
   }
 
   /**
-   * Finds a {@code BatchListenerFailedException} in a chain of causes; null if there is none. It
-   * can come from the method, or from its {@code KafkaListenerErrorHandler}.
+   * Finds a {@code BatchListenerFailedException} in a chain of causes; null if there is none. That exception can come from the listener method, or from the method's {@code KafkaListenerErrorHandler}.
    */
   private static @Nullable BatchListenerFailedException partialFailure(
       @Nullable Throwable failure) {
@@ -129,7 +128,7 @@ final class ListenerAdapters {
           throw e;
         }
         ConsumerRecord<?, ?> failed = delivery.recordOf(partial);
-        if (failed == null) { // the whole batch has failed
+        if (failed == null) { // the exception names no record of this batch, so the whole batch counts as failed
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
         // Apply the records before the failed one again. Their effects were rolled back with it,
@@ -177,8 +176,7 @@ final class ListenerAdapters {
   }
 
   /**
-   * The acknowledgment for the records before a failed or rejected one. They count as acknowledged,
-   * because Spring Kafka treats them so.
+   * The acknowledgment that is used when the records before a failed or rejected record of a batch are applied again. Those records always count as acknowledged, because Spring Kafka treats them as acknowledged.
    */
   static final class Implied extends Ignored {}
 }

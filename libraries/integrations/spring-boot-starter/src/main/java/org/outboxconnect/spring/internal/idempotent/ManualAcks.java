@@ -33,9 +33,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /**
  * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The listener method's own writes commit whether or not it acknowledges. They are not rolled back, because the method may acknowledge later, or only every nth record, and a rollback would then lose those writes.
  *
- * <p>When the method returns without acknowledging, a transaction callback may still do so. The row
- * must then commit with the effect, or a crash after the commit would repeat that effect. So if the
- * application has registered a callback, the row is removed only after the transaction; without such a callback, the row is removed within the transaction.
+ * <p>When the method returns without acknowledging, a transaction callback may still do so. In that case, the record's inbox row must commit together with the method's writes. Without the row, a crash after the commit would cause those writes to be repeated. So if the application has registered a callback, the row of an unacknowledged record is removed only after the transaction. If there is no such callback, the row is removed within the transaction.
  */
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
@@ -144,7 +142,7 @@ final class ManualAcks {
       } else {
         rollBack(ids, acknowledged);
       }
-    } else if (remove(List.of(UUID.randomUUID()))) { // a trial delete: proves the privilege, and that the transaction has not failed
+    } else if (remove(List.of(UUID.randomUUID()))) { // Deleting a random ID changes nothing, but proves that the role may delete rows and that the transaction has not failed.
       delivery.afterCallbacks(() -> removeAfterCallbacks(delivery, ids));
     } else {
       rollBack(ids, acknowledged);
@@ -158,7 +156,7 @@ final class ManualAcks {
   private static void rollBack(List<List<UUID>> ids, int acknowledged) {
     if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
-    } else if (acknowledged > 0) { // otherwise the commit fails the whole batch
+    } else if (acknowledged > 0) { // if no record is acknowledged, the commit fails anyway, and with it the whole batch
       throw new BatchListenerFailedException(
           "An SQL error has also undone the acknowledged records", acknowledged);
     }
@@ -177,7 +175,7 @@ final class ManualAcks {
    * when the method's transaction has committed, and its callbacks have run.
    */
   private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
-    // A nack in a callback comes too late for a rollback, so the records before it stay applied.
+    // A nack in a transaction callback comes too late to roll the transaction back. The records before the nack's index therefore stay applied, and keep their inbox rows.
     int acknowledged = Math.max(delivery.acknowledged(), delivery.beforeRejected().size());
     if (acknowledged >= ids.size()) {
       return;
@@ -199,8 +197,7 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and throws if this database has none of them. With a routing data source,
-   * the tenant of the method's transaction may no longer be set.
+   * Removes inbox rows, and throws if this database has none of them. That can happen with a routing data source: the tenant of the method's transaction may have been cleared by this time, so that the statement goes to another database.
    */
   private void removeExisting(List<UUID> ids) {
     if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {
@@ -242,7 +239,7 @@ final class ManualAcks {
   }
 
   /**
-   * Writes the inbox rows of records that were acknowledged late, in a new transaction. It does
+   * Writes the inbox rows of records that were acknowledged only after their rows had been removed. It uses a new transaction. It does
    * nothing inside another transaction, because it could wait for an inbox row or a connection that the other transaction holds. A
    * failure is only logged, because it must not prevent the acknowledgment.
    */

@@ -27,8 +27,7 @@ final class DeferredReplies implements MethodInterceptor {
   private DeferredReplies() {}
 
   /**
-   * Defers the replies of a listener. A transactional template is left unchanged, because it
-   * already commits after the database.
+   * Defers the replies of a listener. A transactional template is left unchanged, because its Kafka transaction already commits after the database transaction.
    */
   static void install(MessagingMessageListenerAdapter<?, ?> adapter) {
     if (SpringInternals.REPLY_TEMPLATE.on(adapter) instanceof KafkaTemplate<?, ?> template
@@ -51,13 +50,13 @@ final class DeferredReplies implements MethodInterceptor {
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
-          public void afterCompletion(int status) { // unlike afterCommit, runs even if another callback throws
+          public void afterCompletion(int status) { // Used instead of afterCommit, which is skipped if another callback throws.
             if (status == STATUS_COMMITTED) {
               send(call);
             }
           }
         });
-    return new CompletableFuture<>(); // Spring Kafka ignores it
+    return new CompletableFuture<>(); // This future never completes, which is harmless because Spring Kafka ignores the result of the send.
   }
 
   private static boolean goesToOutbox(MethodInvocation call) {

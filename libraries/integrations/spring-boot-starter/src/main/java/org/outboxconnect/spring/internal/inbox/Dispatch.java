@@ -9,14 +9,13 @@ import org.outboxconnect.client.consumer.MessageHandler;
 /** Passes a message to the listeners of one consumer, and describes what they require. */
 interface Dispatch extends MessageHandler {
 
-  /** Whether any listener takes the message. If none does, it needs no inbox row. */
+  /** Whether any listener takes the message. If none does, the message needs no inbox row. */
   default boolean handles(InboxMessage message) {
     return true;
   }
 
   /**
-   * Whether several threads may call the listeners. A Kafka listener's deserializers allow only one
-   * thread.
+   * Whether several threads may call the listeners. It is false for a {@code @KafkaListener}, whose deserializers may be used by only one thread.
    */
   default boolean allowsParallelKeys() {
     return false;

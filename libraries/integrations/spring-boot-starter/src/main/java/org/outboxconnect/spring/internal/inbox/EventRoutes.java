@@ -13,7 +13,7 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.internal.EventClass;
 import org.springframework.core.annotation.MergedAnnotations;
 
-/** The topics and event types that a listener method takes, and the class that each is read as. */
+/** The routes of a listener method. A route is a topic and an event type that the method handles, and maps to the class into which those events are deserialized. */
 final class EventRoutes {
 
   /** A topic and an event type. A null type stands for every type. */
@@ -28,7 +28,7 @@ final class EventRoutes {
    * Derives the routes of a listener method, and refuses invalid ones.
    *
    * @param parameter the class of the event parameter; {@code byte[]} if there is none
-   * @param refuse creates the exception from the rest of a sentence about the method
+   * @param refuse creates the exception for an invalid method; its argument describes the problem, and completes a sentence that begins with the method's name
    */
   EventRoutes(
       Class<?> parameter,
@@ -142,7 +142,7 @@ final class EventRoutes {
   /** Returns the class as which a message is read; null if the method does not take the message. */
   @Nullable Class<?> classOf(InboxMessage message) {
     Class<?> any = classes.get(new Route(message.topic(), null));
-    String javaType = message.headers().get("__TypeId__"); // from a KafkaTemplate's JSON serializer
+    String javaType = message.headers().get("__TypeId__"); // a KafkaTemplate's JSON serializer puts the payload's class name in this header
     String type =
         message.eventType() == null && javaType != null
             ? javaType.replaceFirst(".*[.$]", "")

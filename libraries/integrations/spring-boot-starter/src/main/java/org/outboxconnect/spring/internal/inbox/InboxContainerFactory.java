@@ -162,7 +162,7 @@ final class InboxContainerFactory
       DeferredReplies.install(replying);
     }
     Method method = endpoint.getMethod();
-    if (method == null) { // a class with @KafkaHandler methods
+    if (method == null) { // the listener is a class with @KafkaHandler methods, so there is no single method to check
       return;
     }
     if (List.of(method.getParameterTypes()).contains(Consumer.class)) {

@@ -84,7 +84,7 @@ final class InboxPruning implements HousekeepingTask {
             subscriptions.isEmpty() && !readers.isEmpty() ? Set.of() : dataSources.get());
     readers.forEach(reader -> databases.add(reader.database()));
     for (DataSource database : databases) {
-      pruner(kafka, sources, database).prune(); // logs why, if it refuses
+      pruner(kafka, sources, database).prune(); // if pruning is unsafe, the pruner deletes nothing and logs the reason
     }
   }
 

@@ -48,7 +48,7 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Observes the existing beans and all later ones. Only an application with listeners calls it.
+   * Starts observing the existing beans and all beans that are created later. It is called only if the application has inbox listeners.
    */
   static void install(ConfigurableBeanFactory beans, ListenerGuard guard, DataSource primary) {
     SpringInternals.MANAGER_NAME.verify();
@@ -64,8 +64,7 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Checks that an interceptor consults a replaced attribute source at each call, as this observer
-   * requires.
+   * Checks that a transaction interceptor asks its {@code TransactionAttributeSource} at each call, even if that source has been replaced. This observer relies on that, because it sees the calls by replacing the source with a wrapper.
    */
   static void verify(TransactionInterceptor interceptor) {
     ProxyFactory proxies = new ProxyFactory((Runnable) () -> {});
@@ -188,7 +187,7 @@ final class JoinObserver implements BeanPostProcessor {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
       if (qualifier.isEmpty()
           && SpringInternals.MANAGER_NAME.on(interceptor) instanceof String name) {
-        qualifier = name; // set, for example, by a repository's transactionManagerRef
+        qualifier = name; // Use the interceptor's default manager, which a repository's transactionManagerRef can set, for example.
       }
       TransactionManager manager =
           qualifier.isEmpty()

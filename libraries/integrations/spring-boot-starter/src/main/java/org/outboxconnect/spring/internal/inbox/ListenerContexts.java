@@ -14,8 +14,7 @@ import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Sets up what must be in place before a listener's transaction begins: the application's message
- * contexts, and the listener's own transaction attributes.
+ * Sets up what must be in place before a listener's transaction begins: the application's {@code MessageContext} beans, and the listener's own transaction attributes. A message context sets thread state for one message, such as the current tenant.
  */
 final class ListenerContexts {
 
@@ -68,7 +67,7 @@ final class ListenerContexts {
     return contexts.stream().reduce(ListenerContexts::nested).orElse(null);
   }
 
-  @SuppressWarnings("try") // the scopes are only closed
+  @SuppressWarnings("try") // the try statements only close their resources, and do not otherwise use them
   private static MessageContext nested(MessageContext outer, MessageContext inner) {
     return message -> {
       AutoCloseable first = outer.open(message);
@@ -85,7 +84,7 @@ final class ListenerContexts {
           : () -> {
             try (first;
                 second) {
-              // closes the second one first
+              // The empty try statement closes the inner context first, and then the outer context.
             }
           };
     };

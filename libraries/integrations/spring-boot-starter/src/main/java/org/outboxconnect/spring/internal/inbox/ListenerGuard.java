@@ -28,15 +28,13 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Fails a listener that would otherwise silently lose the isolation, database or snapshot that it
- * asks for. The inbox transaction begins before its listener is called, so such a request comes too
- * late.
+ * Fails a listener that asks for something that its transaction cannot provide: a stricter isolation level, another database of a routing data source, or a snapshot that is taken after a table lock. The inbox transaction begins before its listener is called, so such a request comes too late, and without this guard it would be silently ignored.
  */
 final class ListenerGuard {
 
   /**
    * Finds the tables that this transaction has locked with LOCK TABLE. DDL takes such locks too,
-   * but the query excludes them because DDL also writes the table's catalog row.
+   * but the query excludes those. It recognizes them because DDL also writes the table's row in {@code pg_class}, so that the age of that row's {@code xmin} is not positive.
    */
   private static final String HAS_LOCKED_TABLE =
       """
@@ -45,7 +43,7 @@ final class ListenerGuard {
         AND relkind IN ('r', 'p') AND relpersistence <> 't'
         AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')""";
 
-  @SuppressWarnings("ThreadLocalUsage") // one for each application context, and removed after use
+  @SuppressWarnings("ThreadLocalUsage") // not static, because each application context needs its own; the value is removed after use
   private final ThreadLocal<@Nullable Call> running = new ThreadLocal<>();
 
   private final Map<DataSource, Integer> defaultIsolations = new ConcurrentHashMap<>();
@@ -58,8 +56,7 @@ final class ListenerGuard {
     final ListenerTransaction declared;
 
     /**
-     * The routing data source whose selected database must not change during the call. It is null if there is none, or once
-     * a change of its key would have no effect anyway.
+     * The routing data source whose selected database must not change during the call. It is null if there is no router to watch. For a listener with its own {@code @Transactional}, it also becomes null at the first statement, because from then on a change of the router's lookup key would have no effect anyway.
      */
     @Nullable AbstractRoutingDataSource router;
 

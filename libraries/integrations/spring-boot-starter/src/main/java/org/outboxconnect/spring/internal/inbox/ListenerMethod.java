@@ -171,7 +171,7 @@ final class ListenerMethod {
     return transaction;
   }
 
-  /** Fails if both methods would get an event that is meant for one of them. */
+  /** Throws if this method accepts an event type as a former name of its event class, while the other method reads that type as a different event class. Both methods would then get events that are meant for only one of them. */
   void requireDistinctTypes(ListenerMethod other) {
     routes
         .reusedFormerType(other.routes)

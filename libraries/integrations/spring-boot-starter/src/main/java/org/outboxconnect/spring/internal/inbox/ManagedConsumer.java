@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.outboxconnect.client.consumer.ConsumerState;
 
-/** The threads of one subscription. It can be started again after a stop. */
+/** Starts and stops the consumer threads of one {@link Subscription}. A stopped instance can be started again. */
 final class ManagedConsumer {
 
   private final Subscription subscription;

@@ -41,7 +41,7 @@ final class SpringTransactionRunner implements TransactionRunner {
   private final Map<String, Target> named = new ConcurrentHashMap<>();
   private final ListenerGuard guard = new ListenerGuard();
 
-  @SuppressWarnings("ThreadLocalUsage") // one for each application context, and removed after use
+  @SuppressWarnings("ThreadLocalUsage") // not static, because each application context needs its own; the value is removed after use
   private final ThreadLocal<@Nullable Target> selected = new ThreadLocal<>();
 
   private record Target(
@@ -54,7 +54,7 @@ final class SpringTransactionRunner implements TransactionRunner {
     }
   }
 
-  /** Looks the beans up on first use, because an application that only publishes may have none. */
+  /** Creates a runner that looks up the transaction manager and the data source only on first use, because an application that only publishes events may not have those beans. */
   SpringTransactionRunner(BeanFactory beans) {
     this.beans = beans;
     primary =
@@ -72,7 +72,7 @@ final class SpringTransactionRunner implements TransactionRunner {
     return target == null ? primary.get() : target;
   }
 
-  /** The manager with this name or qualifier; for an empty one, the primary. */
+  /** Returns the transaction manager with this bean name or qualifier, together with its data source. An empty name selects the primary manager. */
   private Target resolve(String name) {
     return name.isEmpty() ? primary.get() : named.computeIfAbsent(name, this::lookUp);
   }
@@ -205,13 +205,13 @@ final class SpringTransactionRunner implements TransactionRunner {
         });
   }
 
-  /** Writes pending JPA changes, so that their failure belongs to the event that caused it. */
+  /** Writes pending JPA changes, so that a failure to write them is attributed to the event whose listener made them. */
   private void flush() {
     TransactionStatus participant = current().manager.getTransaction(CURRENT);
     try {
       participant.flush();
     } finally {
-      current().manager.commit(participant); // only leaves the surrounding transaction
+      current().manager.commit(participant); // This commits nothing. It only ends this method's participation in the surrounding transaction.
     }
   }
 }

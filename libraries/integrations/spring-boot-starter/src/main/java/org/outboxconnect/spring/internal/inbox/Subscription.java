@@ -10,7 +10,7 @@ import org.outboxconnect.client.consumer.MessageHandler;
 import org.outboxconnect.spring.internal.CurrentMessages;
 
 /**
- * What one consumer reads, and the listeners that apply it.
+ * The topics that one consumer reads, and the listeners that apply their events.
  *
  * @param name the consumer's name in the inbox and its Kafka group
  * @param kafka the application's client settings; those that the consumer controls are replaced

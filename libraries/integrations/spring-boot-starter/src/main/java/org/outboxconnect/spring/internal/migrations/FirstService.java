@@ -9,8 +9,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /**
  * Detects that this service is about to use an outbox that another service has created, in a schema outside this service's search path. If two services shared an outbox, the relay of one service would park the records of the other.
  *
- * <p>A service is told from another by the first schema of its search path. The starter records
- * that schema in a comment when it creates the outbox, because every role can read comments.
+ * <p>A service is identified by the first schema of its search path. When the starter creates the outbox, it records that schema in an SQL comment on the index {@code outbox_pkey}, because every role can read comments.
  */
 record FirstService(JdbcTemplate jdbc, String outboxSchema) {
 
@@ -51,7 +50,7 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   }
 
   /**
-   * Refuses an outbox that was provably created for another service, and warns if it may be.
+   * Refuses an outbox that was provably created for another service, and logs a warning if the outbox may belong to another service.
    * Returns whether the schema has an outbox.
    */
   boolean check() {

@@ -19,7 +19,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Compares the properties with what the database has, once at start. */
+/** Finds the outbox and the inbox in the database when the application starts. It fills in the {@code outbox.*} properties that say where they are, and checks that the configured outbox exists. */
 final class Installation {
 
   private static final Log LOG = LogFactory.getLog(Installation.class);
@@ -40,7 +40,7 @@ final class Installation {
   private final @Nullable String preferredSchema;
   private boolean isReadable = true;
 
-  /** The outbox's schema, unless a property or the search path has decided it. */
+  /** The schema that this class has chosen for the outbox. It is null if {@code outbox.table} or the search path already determines the schema. */
   private @Nullable String chosenSchema;
 
   Installation(DataSource dataSource, OutboxProperties properties) {
@@ -64,7 +64,7 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    isReadable = false; // without migrations, an application may start before its database
+    isReadable = false; // Not always an error: an application that runs no migrations may start before its database is available.
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
           "Cannot look for an existing outbox and inbox, so the migrations could create second ones. [Hint: start the database first]",
@@ -77,7 +77,7 @@ final class Installation {
                 cause.getClass().getName()));
   }
 
-  /** Points the properties that were not set to an installation outside the search path. */
+  /** Looks for an outbox and an inbox outside the search path, and sets {@code outbox.table} and {@code outbox.inbox.schema} to their location. A location that the application has configured is kept. */
   void locate() {
     locateOutbox();
     locateInbox();
@@ -96,7 +96,7 @@ final class Installation {
   }
 
   /**
-   * Whether the first installation is still incomplete. That is the case if the database has no inbox, and either no outbox or the latest outbox on the search path. A first installation commits the outbox before the inbox, so in the second case another instance may be about to commit the inbox, or may have crashed in between.
+   * Whether the first installation is still incomplete. That is the case if the database has no inbox, and either has no outbox, or has an outbox of the latest schema version on the search path. A first installation commits the outbox before the inbox, so in the second case another instance may be about to commit the inbox, or may have crashed in between.
    */
   boolean isFirstUnfinished() {
     Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
@@ -120,7 +120,7 @@ final class Installation {
     }
   }
 
-  /** The check for a shared outbox, if {@link #locate} has chosen one that the service uses. */
+  /** Returns the check that detects whether the outbox belongs to another service. The result is empty unless {@link #locate} has chosen the outbox's schema, and this service uses the outbox. */
   Optional<FirstService> firstService() {
     return Optional.ofNullable(chosenSchema)
         .filter(schema -> isReadable && properties.getMigrations().isOutbox())
@@ -155,8 +155,7 @@ final class Installation {
   }
 
   /**
-   * Returns the name of the outbox table in a schema, after validating the schema's name. The inbox
-   * accepts no other schema names, and the valid ones need no quotes in a table's name.
+   * Returns the name of the outbox table in a schema, after validating the schema's name. Only letters, digits, underscores and hyphens are allowed, because the inbox accepts no other schema names. Such a name needs no quotes in {@code outbox.table}.
    */
   private static String tableIn(String schema) {
     if (!schema.matches("[\\w-]{1,63}")) {

@@ -49,7 +49,7 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Whether the application may start if its role cannot create the inbox. A service that only
-   * sends needs no inbox, and listeners check theirs when they start.
+   * sends needs no inbox, and each listener checks its inbox when it starts.
    */
   private final boolean isInboxOptional;
 
@@ -82,7 +82,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Marks the migrations as not requested by the application. They then perform only the first
+   * Marks the migrations as not requested by the application, which is the case for an R2DBC application that does not set {@code outbox.migrations.schema}. They then perform only the first
    * installation of a database, and a failure does not prevent the start.
    */
   public Migrations unrequested() {
@@ -116,7 +116,7 @@ public final class Migrations implements InitializingBean {
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
         migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
-        ofNewOutbox.ifPresent(FirstService::check); // another service may have been faster
+        ofNewOutbox.ifPresent(FirstService::check); // check again, because another service may have created the outbox in the meantime
         migrateInbox(dataSource);
       }
     } else if (installation.isReadable()) {
@@ -208,10 +208,10 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Refuses a further database whose inbox is in another schema than the one chosen for the primary
-   * database. An application uses the same inbox schema in all its databases, so the further database's existing inbox would be abandoned.
+   * Refuses an additional database, one other than the application's primary database, whose inbox is in another schema than the one chosen for the primary
+   * database. An application uses the same inbox schema in all its databases, so the additional database's existing inbox would be abandoned.
    */
-  @SuppressWarnings("ReferenceEquality") // skips the primary data source, which has decided the schema
+  @SuppressWarnings("ReferenceEquality") // the == skips the primary data source, for which the schema was chosen
   private void requireSamePlace(DataSource database) {
     String schema = properties.getInbox().getSchema();
     if (!isInboxPlaced || schema == null || database == dataSource || !isPostgres(database)) {
@@ -264,7 +264,7 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Whether the installed version has everything that the starter uses. A failed upgrade is then
-   * only logged, because replacing the starter must not need a DBA.
+   * only logged, because moving to a newer version of the starter must not require a database administrator.
    */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {

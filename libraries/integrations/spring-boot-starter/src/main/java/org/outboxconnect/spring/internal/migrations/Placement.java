@@ -44,7 +44,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema, or nothing if the search path decides.
+   * Returns the schema whose outbox or inbox the application should use. The result is empty if the application should use its search path instead.
    *
    * @param preferred the value of {@code outbox.migrations.schema}
    */
@@ -101,7 +101,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema of the installation that is used without any property. An installation in any other schema may belong to another service.
+   * Returns the schema of the installation that the application uses if no property names a schema. That is the first installation on the search path or, failing that, the installation in {@code outbox_connect}. An installation in any other schema may belong to another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

@@ -25,8 +25,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. It never
- * becomes a {@code DataSource} bean, for which Boot would add a second transaction manager.
+ * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. The starter uses it for its own work, such as migrations and housekeeping. It is never registered as a {@code DataSource} bean, because Boot would then add a second transaction manager.
  */
 public record PrivateDatabase(String url, @Nullable String user, @Nullable String password) {
 
@@ -111,8 +110,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   }
 
   /**
-   * Returns a copy whose URL has the given search path parameters instead of its own. Flyway's URL
-   * can name another schema than the application uses.
+   * Returns a copy whose URL has the given search path parameters instead of its own. This is needed because the URL may come from other settings, such as Flyway's, that name another schema than the application uses.
    */
   private PrivateDatabase withSearchPath(String parameters) {
     String[] addressAndQuery = (url + "?").split("\\?", -1);
@@ -190,8 +188,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     }
 
     /**
-     * Whether the JDBC driver can use the same transport settings. A root certificate must be a
-     * file, whereas R2DBC also finds one on the class path.
+     * Whether the JDBC driver can use the same transport settings. For JDBC, a root certificate must be a file, whereas R2DBC also finds one on the class path.
      */
     private boolean hasPlainTransport() {
       return Stream.of("socket", "sslCert", "sslKey").allMatch(name -> text(name).isEmpty())
@@ -213,7 +210,7 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
       rootCertificate.ifPresent(file -> parameters.put("sslrootcert", file));
       if (rootCertificate.isEmpty() && sslMode().orElse("").startsWith("verify")) {
         parameters.put(
-            "sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory"); // the JVM's trust store
+            "sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory"); // verifies the server with the JVM's trust store
       }
       return query(parameters);
     }

@@ -20,7 +20,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Computes the health, which is down if a listener or the embedded relay has died, or the outbox is
+ * Computes the result of the starter's health indicator, which is DOWN if a listener or the embedded relay has died, or the outbox is
  * missing. A relay that is behind appears only in the health details, because the application can still take writes, and restarting the application would not help.
  */
 final class HealthCheck {
@@ -31,7 +31,7 @@ final class HealthCheck {
   private final OutboxProperties properties;
   private final BeanFactory beans;
 
-  /** The result, independent of Boot's version. */
+  /** The result of a check. It uses none of Boot's health classes, which differ between Boot 3 and 4. */
   record Result(boolean up, Map<String, Object> details) {}
 
   HealthCheck(DataSource dataSource, OutboxProperties properties, BeanFactory beans) {

@@ -45,7 +45,7 @@ public final class OperationsAutoConfiguration {
 
   private static final Duration MARK_INTERVAL = Duration.ofMinutes(1);
 
-  /** Applies the migrations after Flyway, which refuses a schema that has tables but no history. */
+  /** Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema, because it would have tables but no Flyway history. */
   @Bean
   @Lazy(false)
   @DependsOnDatabaseInitialization

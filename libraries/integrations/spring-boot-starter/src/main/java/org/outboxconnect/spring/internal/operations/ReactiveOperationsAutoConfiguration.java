@@ -38,7 +38,7 @@ import org.springframework.util.StringUtils;
 @EnableConfigurationProperties(OutboxProperties.class)
 public final class ReactiveOperationsAutoConfiguration {
 
-  /** Applies the migrations after Flyway, which refuses a schema that has tables but no history. */
+  /** Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema, because it would have tables but no Flyway history. */
   @Bean
   @Lazy(false)
   @DependsOnDatabaseInitialization
@@ -77,7 +77,7 @@ public final class ReactiveOperationsAutoConfiguration {
       ObjectProvider<HousekeepingTask> others,
       ObjectProvider<Migrations> migrations,
       ApplicationContext context) {
-    migrations.ifAvailable(applied -> {}); // creating that bean also locates the outbox table
+    migrations.ifAvailable(applied -> {}); // Create the Migrations bean first, because it locates the outbox table and stores the table's name in the properties.
     PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
     if (database == null) {
       return null;

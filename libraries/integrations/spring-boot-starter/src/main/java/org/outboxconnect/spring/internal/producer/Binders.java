@@ -16,7 +16,7 @@ import org.springframework.util.MethodInvoker;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Reads the settings of Spring Cloud Stream's Kafka binders. A binder creates its producer factory only with its first send. The relay needs the settings earlier, because the outbox may still have records from the application's previous run.
+ * Reads the settings of Spring Cloud Stream's Kafka binders. A binder creates its producer factory only with its first send. The embedded relay connects to Kafka with the settings of the application's producers. It needs those settings earlier, because the outbox may still have records from the application's previous run.
  */
 final class Binders {
 

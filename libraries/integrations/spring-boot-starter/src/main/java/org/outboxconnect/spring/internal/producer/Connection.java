@@ -13,7 +13,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** How a producer reaches Kafka. The name says where its settings come from. */
+/** The settings with which one of the application's producers connects to Kafka. The name says where the settings come from, such as a producer factory or a Spring Cloud Stream binder. */
 record Connection(String name, Map<String, Object> settings) {
   static final String SERVERS = "bootstrap.servers";
   static final String COMPRESSION = "compression.type";
@@ -48,8 +48,7 @@ record Connection(String name, Map<String, Object> settings) {
             security.put(key, value.toString());
           }
         });
-    // Ignore which class the SSL engine factory is, because Boot and the starter each have their
-    // own for an SSL bundle.
+    // Ignore which class the SSL engine factory is, because Boot and the starter each have their own class for an SSL bundle.
     security.replace("ssl.engine.factory.class", "");
     security.remove("security.protocol", "PLAINTEXT");
     return security;
@@ -64,8 +63,7 @@ record Connection(String name, Map<String, Object> settings) {
   }
 
   /**
-   * Parses a {@code max.request.size}. It returns Kafka's default if the value is not set, or is so
-   * invalid that its producer cannot send.
+   * Parses a {@code max.request.size}. It returns Kafka's default if the value is not set, or is not an integer. A producer with such an invalid value cannot send, and reports the error itself.
    */
   static int bytes(@Nullable Object size) {
     try {

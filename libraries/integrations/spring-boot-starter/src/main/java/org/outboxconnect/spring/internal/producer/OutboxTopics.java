@@ -15,7 +15,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 
 /**
- * The topics of {@code outbox.kafka.topics}. This class looks up beans only when it needs them, because a bean post-processor creates it before the ordinary beans exist. Thread-safe.
+ * Decides which topics are <i>captured</i>, which means that sends to them go through the outbox. Those are the topics that match {@code outbox.kafka.topics}. This class looks up beans only when it needs them, because a bean post-processor creates it before the ordinary beans exist. Thread-safe.
  */
 final class OutboxTopics {
   private final ApplicationContext context;
@@ -39,7 +39,7 @@ final class OutboxTopics {
                 : List.of());
   }
 
-  /** Adds the settings that only {@code OutboxProducer} has, unless the factory has them. */
+  /** Returns a producer factory's settings together with the settings that are specific to {@code OutboxProducer}. A value that the factory already has is kept. */
   Map<String, Object> complete(Map<String, Object> settings) {
     Map<String, Object> all = new HashMap<>(producerSettings);
     all.putAll(settings);
@@ -54,7 +54,7 @@ final class OutboxTopics {
     return listed.captures(topic) && (listed.names(topic) || !retryTopics.contains(topic));
   }
 
-  /** Prevents patterns from capturing a retry topic, and throws if the list names it explicitly. */
+  /** Keeps the patterns in {@code outbox.kafka.topics} from capturing a listener's retry topic, and throws if that property names the topic explicitly. */
   void excludeRetryTopic(String topic) {
     retryTopics.add(topic);
     if (listed.names(topic)) {

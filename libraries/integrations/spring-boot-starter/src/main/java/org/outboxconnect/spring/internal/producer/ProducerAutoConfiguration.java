@@ -10,7 +10,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.util.ObjectUtils;
 
-/** Applies {@code outbox.kafka.topics}. */
+/** Makes the application's Kafka producers send the topics that {@code outbox.kafka.topics} lists through the outbox. */
 @AutoConfiguration
 @ConditionalOnClass(name = "org.springframework.kafka.core.KafkaTemplate")
 public final class ProducerAutoConfiguration {

@@ -34,7 +34,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   private final ReplacedProducer replaced;
   private final Map<ProducerFactory<?, ?>, String> names = new WeakHashMap<>();
 
-  /** The factories that a bean of the application holds in a template. */
+  /** The factories that count as used, because one of the application's beans has a field with a {@code KafkaTemplate} for them. */
   private final Set<ProducerFactory<?, ?>> used = Collections.newSetFromMap(new WeakHashMap<>());
 
   ProducerHooks(ConfigurableApplicationContext context) {
@@ -102,11 +102,11 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   private static List<ProducerFactory<?, ?>> factoriesOf(@Nullable Object object) {
     Collection<?> found = Collections.singleton(object);
-    if (object instanceof RoutingKafkaTemplate // its getProducerFactory() throws
+    if (object instanceof RoutingKafkaTemplate // read this template's routes, because its getProducerFactory() throws
         && SpringInternals.TEMPLATE_ROUTES.on(object) instanceof Map<?, ?> routes) {
       found = routes.values();
     } else if (object instanceof KafkaTemplate<?, ?> template) {
-      found = Collections.singleton(template.getProducerFactory()); // null in a mock
+      found = Collections.singleton(template.getProducerFactory()); // the factory is null if the template is a mock
     }
     List<ProducerFactory<?, ?>> factories = new ArrayList<>();
     for (Object each : found) {
@@ -118,8 +118,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Adds a {@link Routing} to a factory as its first post-processor, so that the application's
-   * post-processors see every send. A scoped proxy is skipped, because its scope creates each target factory as a bean, which is then hooked itself.
+   * Adds a {@link Routing} to a factory as its first post-processor. The application's post-processors then wrap the routing, and so also see the sends that go to the outbox. A scoped proxy is skipped, because its scope creates each target factory as a bean, which is then hooked itself.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject
@@ -139,12 +138,11 @@ public final class ProducerHooks implements BeanPostProcessor {
         .filter(processor -> !(processor instanceof Routing))
         .forEach(factory::addPostProcessor);
     ProducerSettingsProbe.addTo(factory);
-    factory.reset(); // a producer that already exists would bypass the outbox
+    factory.reset(); // close any producer that already exists, because it would bypass the outbox
   }
 
   /**
-   * Hooks all factory and template beans, including those that are lazy, or older than this
-   * post-processor.
+   * Hooks all factory and template beans, including those that are lazy, or were created before this post-processor.
    */
   void hookBeans() {
     Stream.of(ProducerFactory.class, KafkaOperations.class)
@@ -179,7 +177,7 @@ public final class ProducerHooks implements BeanPostProcessor {
           more.forEach((key, value) -> settings.put(key.toString(), value));
         }
       } catch (RuntimeException notYet) {
-        // Omit the added settings for now. The relay learns them from the first send.
+        // The subclass cannot supply its settings yet, so omit them. The relay learns them from the first send.
       }
     }
     return settings;
@@ -195,7 +193,7 @@ public final class ProducerHooks implements BeanPostProcessor {
             || used.stream().noneMatch(factory -> producer.name().equals(names.get(factory))));
   }
 
-  /** Chooses the relay's connection among the usable factories and the given binders. */
+  /** Chooses the producer whose Kafka connection settings the relay uses. The candidates are the usable factories and the given Spring Cloud Stream binders. */
   void choose(List<Connection> binders) {
     replaced.choose(
         Stream.concat(connections().stream().filter(each -> !isIdle(each)), binders.stream())
@@ -205,11 +203,11 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   /**
    * Updates the relay's Kafka settings from a producer that is about to send a listed topic. Throws {@link
-   * InvalidInputException} unless the relay sends as this producer would.
+   * InvalidInputException} if the relay cannot send the records as this producer would, because the producer has unsupported settings or uses another cluster.
    */
   void admit(ProducerFactory<?, ?> factory, Map<String, Object> settings) {
     ProducerPlugins.requireSupported(settings);
-    if (!replaced.hasChosen()) { // a bean sends while it is initialized
+    if (!replaced.hasChosen()) { // A bean is sending during its initialization, before the relay's connection has been chosen, so choose it here.
       context.getBeansOfType(ProducerFactory.class);
       choose(List.of());
     }

@@ -75,7 +75,7 @@ final class ReplacedProducer implements RelayConnection {
     }
     candidates.sort(Comparator.comparing(other -> !other.security().equals(configured.security())));
     synchronized (this) {
-      candidates.removeIf(other -> !isOnCluster(other)); // a send during startup may have fixed the cluster
+      candidates.removeIf(other -> !isOnCluster(other)); // A send during startup may already have decided the cluster, so drop the producers of other clusters.
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
       // Use the login of spring.kafka if the chosen producer has none. A factory that sends only
@@ -103,7 +103,7 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Whether a producer uses the chosen cluster, or none is chosen yet. It need not share a broker
+   * Whether a producer uses the chosen cluster, or none is chosen yet. The producer need not share a broker
    * with the chosen producer, because each may name a different one of the configured brokers.
    */
   private boolean isOnCluster(Connection producer) {
@@ -151,9 +151,7 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Whether the chosen login is only a guess: it has not sent a listed topic, and is not that of
-   * {@code spring.kafka}. The login of a producer that sends only other topics may be denied the
-   * listed ones.
+   * Whether the chosen login is only a guess: no producer has sent a listed topic with it, and it is not the login of {@code spring.kafka}. Such a login may belong to a producer that sends only other topics, and so may lack the permission to write to the listed topics.
    */
   private boolean isGuess(Connection current) {
     return !isConfirmed && !current.security().equals(properties.obtain().security());

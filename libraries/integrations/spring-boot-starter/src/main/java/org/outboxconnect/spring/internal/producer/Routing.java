@@ -19,7 +19,7 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.core.ProducerPostProcessor;
 
 /**
- * Makes a factory's producers send the listed topics through the outbox, and all others as before.
+ * Makes a factory's producers send the listed topics through the outbox, and all other topics directly to Kafka.
  * The listed topics are those of {@code outbox.kafka.topics}. This class wraps each producer in a dynamic proxy, because the {@code Producer} interface differs between Kafka 3 and 4.
  */
 record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)

@@ -19,8 +19,7 @@ final class AggregateLocks {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   /**
-   * Sets lock_timeout to ten times deadlock_timeout for this transaction. If the application has
-   * set a limit, it changes nothing and returns no row.
+   * Sets lock_timeout to ten times deadlock_timeout for this transaction, so that a deadlock that PostgreSQL cannot detect ends with a timeout. If the application has set its own lock_timeout, the statement changes nothing and returns no row.
    */
   private static final String LIMIT_WAIT =
       "SELECT pg_catalog.set_config('lock_timeout', (10000 * EXTRACT(epoch FROM"

@@ -16,9 +16,7 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Writes the annotated events of {@code ApplicationEventPublisher} to the outbox, which includes
- * the domain events of Spring Data. It runs first, so that an event precedes those that its other
- * listeners publish.
+ * Writes an event to the outbox if it is published through {@code ApplicationEventPublisher} and its class has {@code @AggregateEvent}. That includes the domain events of Spring Data. This listener runs before the event's other listeners, so that the event is written before any events that those listeners publish.
  */
 public final class EventForwarder implements ApplicationListener<ApplicationEvent>, Ordered {
 
@@ -27,7 +25,7 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
   private final OutboxProperties properties;
   private final BeanFactory beans;
 
-  /** Looks the beans up when an event needs them. */
+  /** Creates the forwarder, which looks up the outbox and the JSON codec only when an event needs them. */
   public EventForwarder(BeanFactory beans, OutboxProperties properties) {
     this.beans = beans;
     this.json = beans.getBeanProvider(JsonCodec.class);

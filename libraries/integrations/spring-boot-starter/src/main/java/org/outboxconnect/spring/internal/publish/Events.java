@@ -21,7 +21,7 @@ public final class Events {
   private final BeanFactory beans;
   private final Supplier<List<EventHeaders>> headers;
 
-  /** Asks for the header beans on first use, because they may depend on the outbox. */
+  /** Creates the converter, which looks up the {@code EventHeaders} beans only on first use, because they may depend on the outbox. */
   public Events(OutboxWriter writer, BeanFactory beans) {
     this.writer = writer;
     this.beans = beans;

@@ -69,7 +69,7 @@ final class HibernateTransaction implements TransactionObserver {
     return connection.isPhysicallyConnected();
   }
 
-  /** Stops observing the session, which outlives the transaction with open-in-view. */
+  /** Stops observing the session, which outlives the transaction if the application uses Spring's open-in-view. */
   void detach() {
     coordinator.removeObserver(this);
   }

@@ -61,8 +61,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
   public List<UUID> publishAll(Collection<?> events) {
     Tracked transaction = transaction().orElseThrow(Events::noTransaction);
     if (flushes) {
-      // Flush first. Otherwise JPA would update at commit, and only then take the row locks that
-      // order polled events.
+      // Flush the pending JPA changes before writing the events. A polling relay keeps an aggregate's events in order only if the aggregate's row is locked before the event is written. Without the flush, JPA would update and lock that row only at commit.
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
@@ -148,8 +147,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
   }
 
   /**
-   * Gives each later transaction a {@link TransactionGuard}, which a database other than PostgreSQL
-   * needs.
+   * Gives each later transaction a {@link TransactionGuard}, which detects that the database has rolled the transaction back without Spring's knowledge. Only databases other than PostgreSQL need it.
    */
   void guardTransactions() {
     tracker.guard(dataSource);
@@ -157,7 +155,7 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   private void appendGuarded(Connection connection, List<OutboxEvent> batch, Tracked transaction)
       throws SQLException {
-    guardTransactions(); // in case the database was down at the start
+    guardTransactions(); // This is normally done at the start, but not if the database was down then, because its kind was unknown.
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
     try {

@@ -18,8 +18,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 
 /**
- * Creates {@link Outbox} for Spring Data MongoDB if the application has {@code outbox-mongodb},
- * which takes precedence over a DataSource.
+ * Creates {@link Outbox} for Spring Data MongoDB if the application has {@code outbox-mongodb}. If the application also has a DataSource, the MongoDB outbox takes precedence.
  */
 @AutoConfiguration(before = PublishAutoConfiguration.class)
 @ConditionalOnClass(
@@ -31,7 +30,7 @@ public final class MongoPublishAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  @Lazy(false) // before the relay starts
+  @Lazy(false) // the outbox must be installed before the relay starts
   Outbox mongoOutbox(
       MongoClient client,
       MongoDatabaseFactory databases,
@@ -59,7 +58,7 @@ public final class MongoPublishAutoConfiguration {
         Binder.get(environment).bind("outbox.housekeeping.retention", Duration.class).isBound()
             ? properties.getHousekeeping().getRetention()
             : null;
-    if (installs || retention != null) { // if neither applies, the start must not need the database
+    if (installs || retention != null) { // Skip this call if there is nothing to install or configure, so that the application can start without its database.
       outbox.current().keepPublishedEvents(retention);
     }
     return outbox;

@@ -70,7 +70,7 @@ public final class PublishAutoConfiguration {
       JsonCodec json,
       BeanFactory beans,
       ObjectProvider<Migrations> migrations) {
-    migrations.ifAvailable(applied -> {}); // creating that bean applies them, and finds the table
+    migrations.ifAvailable(applied -> {}); // Create the Migrations bean first, because it applies the migrations and stores the outbox table's name in the properties.
     OutboxWriter.Builder writer =
         OutboxWriter.builder()
             .mode(properties.getMode())
@@ -94,7 +94,7 @@ public final class PublishAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   @ConditionalOnSingleCandidate(DataSource.class)
-  @Lazy(false) // before the first transaction begins
+  @Lazy(false) // the outbox must set up its transaction checks before the first transaction begins
   Outbox outbox(
       DataSource dataSource,
       TransactionTracker tracker,
@@ -122,8 +122,7 @@ public final class PublishAutoConfiguration {
   }
 
   /**
-   * Gives Spring's transaction to Kafka templates, and to an application's own {@code
-   * OutboxProducer}.
+   * Creates the bean through which Kafka templates, and an application's own {@code OutboxProducer}, write their records in Spring's current transaction.
    */
   @Bean
   @ConditionalOnMissingBean

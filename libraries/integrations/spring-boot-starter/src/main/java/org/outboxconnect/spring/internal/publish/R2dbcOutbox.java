@@ -118,9 +118,7 @@ final class R2dbcOutbox implements ReactiveOutbox {
   }
 
   /**
-   * Runs the commands, but only in the transaction that the server has open now. A cancellation
-   * rolls back from another thread, and the driver's status trails the server's. Without this
-   * check, a command could follow that ROLLBACK, and commit its event alone.
+   * Runs the commands, but only in the transaction that the server has open now. When a subscription is cancelled, another thread rolls the transaction back, and the driver learns of that later than the server. Without this check, a command could run after that ROLLBACK, and commit its event without the application's other changes.
    */
   private static Flux<Long> run(Connection connection, List<OutboxWriter.Command> commands) {
     if (commands.isEmpty()) {

@@ -3,7 +3,7 @@ package org.outboxconnect.spring.internal.publish;
 import java.util.Optional;
 import org.outboxconnect.client.OutboxEvent;
 
-/** What {@link SpringTransaction} needs of an outbox. */
+/** The operations of an outbox that {@link SpringTransaction} needs in order to store the application's Kafka sends as events. */
 interface RecordStore {
   /** The running transaction on the outbox's database. */
   Optional<Tracked> transaction();

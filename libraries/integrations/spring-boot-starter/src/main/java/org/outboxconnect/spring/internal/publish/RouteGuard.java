@@ -21,13 +21,12 @@ final class RouteGuard {
   }
 
   /**
-   * Runs the starter's own statements, and remembers which database they select if they come first.
+   * Runs the starter's own statements. If they are the first statements of the transaction, it remembers which database the router selects for them.
    */
   void publish(Runnable statements) {
     if (!hasStatement && selectedByEvent == null) {
       Optional<Object> target = DataSources.currentTarget(router);
-      // Ask twice, and ignore a router that gives another answer each time, as one that balances
-      // load does.
+      // Ask the router a second time, and remember no database if the answers differ. A router that balances load chooses another target each time.
       selectedByEvent =
           target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
     }

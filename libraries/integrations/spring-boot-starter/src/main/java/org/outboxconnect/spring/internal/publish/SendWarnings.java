@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.outboxconnect.client.internal.CallSites;
 
-/** Warns where one transaction's code assumes that a completed send is already in Kafka. */
+/** Logs warnings for one transaction if its code seems to assume that a completed send is already in Kafka. A send through the outbox completes as soon as its record is written, so the send's callback runs inside the transaction, which can still roll back. */
 final class SendWarnings {
 
   private final OutsideSends log;
@@ -26,7 +26,7 @@ final class SendWarnings {
   }
 
   /**
-   * Warns after a rollback if the sender may not know that its records were discarded. If the code that began a failed transaction still tried to commit it, that code has not seen the exception.
+   * Warns after a rollback if the sender may not know that its records were discarded. That is likely if the rollback happens during a call of {@code commit}: the code that began the failed transaction still tried to commit it, so that code has not seen the exception.
    */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {

@@ -24,7 +24,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Commits a write outside Spring's transactions. It prefers an idle connection that the thread
- * already holds, because threads that each wait for a second one can exhaust the pool.
+ * already holds, because threads that each hold a connection and wait for a second connection can exhaust the pool.
  */
 final class SeparateTransaction {
   private static final String HINT =
@@ -128,7 +128,7 @@ final class SeparateTransaction {
   private static boolean isWritable(Connection connection) {
     try {
       return !connection.isClosed() && !connection.isReadOnly();
-    } catch (SQLException busy) { // MySQL's driver asks the server, which fails while it streams a result
+    } catch (SQLException busy) { // MySQL's driver answers isReadOnly() by querying the server, and that query fails while the connection is streaming a result.
       return false;
     }
   }

@@ -34,14 +34,14 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
 
-  /** The aggregates that this transaction, or one around it, has locked for its events. */
+  /** The aggregates that this transaction, or a suspended outer transaction, has locked for its events. */
   final Set<List<String>> locks = new LinkedHashSet<>();
 
   /** The topics to which this transaction has sent records. */
   final Set<String> topics = new HashSet<>();
 
-  @Nullable Runnable wakeUp; // runs once after the commit
-  @Nullable SendWarnings warnings; // null until it sends a record
+  @Nullable Runnable wakeUp; // wakes the embedded relay; runs once after the commit
+  @Nullable SendWarnings warnings; // null until the transaction sends a Kafka record
 
   /**
    * Whether it is too late for the last check, so that only the database can prevent the commit.
@@ -68,7 +68,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private boolean hasFailed; // a statement or an inner transactional method has failed
   private boolean flushing;
   private boolean isCompleting;
-  private @Nullable Integer outcome; // null until Spring reports one
+  private @Nullable Integer outcome; // the completion status, such as STATUS_COMMITTED; null until Spring reports it
 
   private record Saved(Map<Runnable, Integer> afterCommit, int locks) {}
 
@@ -154,9 +154,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        holder.getConnection().createStatement().close(); // makes StatementHook set the guard's mark
+        holder.getConnection().createStatement().close(); // Creating a statement triggers the StatementHook, which makes the TransactionGuard set the mark by which it detects a rollback.
       } catch (SQLException unavailable) {
-        // Ignore the failure, because Spring's savepoint fails in the same way.
+        // Ignore the failure. Spring is about to create a savepoint on this connection, which fails in the same way and reports the error.
       }
     }
   }
@@ -169,11 +169,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     TransactionStatus participant =
         manager.getTransaction(
             new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY));
-    participant.setRollbackOnly(); // the manager may be set to ignore a participant's failure
+    participant.setRollbackOnly(); // Set the flag explicitly, because the manager may be configured to ignore a participant's rollback.
     manager.rollback(participant);
   }
 
-  /** Flushes JPA, unless this is a call from an entity callback of such a flush. */
+  /** Flushes the pending JPA changes. It does nothing if it is called from an entity callback while a flush is already running. */
   void flushEntities() {
     if (!flushing && execution instanceof TransactionStatus status) {
       flushing = true;
@@ -191,8 +191,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the last check after Spring's callbacks, unless it has to wait for Hibernate. Hibernate
-   * then flushes, and calls {@link #check} itself.
+   * Runs the last check after Spring's callbacks, unless the check has to wait for Hibernate's flush. In that case, {@link HibernateTransaction} calls {@link #check} after the flush.
    */
   void beforeManagerCommits() {
     flushing = true;
@@ -205,11 +204,11 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   /**
    * Throws if the transaction must not commit. It reads the rollback-only flag again, because
-   * Spring and Hibernate read theirs before they run callbacks.
+   * Spring and Hibernate read their flags before they run the callbacks, and a callback can still set the flag.
    */
   private void check() {
     try {
-      if (lacksEvent && execution.isRollbackOnly()) { // a rollback to a savepoint clears the flag
+      if (lacksEvent && execution.isRollbackOnly()) { // Test both, because a rollback to a savepoint clears the rollback-only flag, and the transaction may then commit.
         throw TransactionGuard.missingEvent();
       }
       lastCheck.run();
@@ -315,8 +314,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Rolls the connection back directly. After a callback's TransactionException, Spring skips the
-   * rollback, and its cleanup would commit.
+   * Rolls the connection back directly. If a callback throws a TransactionException, Spring skips its own rollback, and Spring's cleanup of the connection would then commit the transaction.
    */
   private void rollBack(DataSource source) {
     if (TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder) {

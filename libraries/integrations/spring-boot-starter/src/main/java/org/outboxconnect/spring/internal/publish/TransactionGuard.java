@@ -26,7 +26,7 @@ final class TransactionGuard {
     try {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      mark = () -> false; // fails the commit, but only if the transaction publishes
+      mark = () -> false; // A mark that is never intact fails the commit, but only in a transaction that publishes, because the others do not check the mark.
     }
   }
 

@@ -9,7 +9,7 @@ public interface TransactionInbox {
   /** Records the IDs in the inbox, and returns an outcome for each. */
   List<InboxOutcome> record(List<UUID> ids);
 
-  /** Whether the inbox has the ID. It does not record it. */
+  /** Whether the inbox has the ID. This method does not record the ID. */
   boolean contains(UUID id);
 
   /** Undoes {@link #record}. Returns false if the transaction has failed, and must roll back. */

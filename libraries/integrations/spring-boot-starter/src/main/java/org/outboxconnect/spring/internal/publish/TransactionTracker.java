@@ -35,8 +35,7 @@ final class TransactionTracker implements BeanPostProcessor {
   private static final ThreadLocal<Deque<Tracked>> STACK = ThreadLocal.withInitial(ArrayDeque::new);
 
   /**
-   * The thread's last ended transaction, for the transaction listeners that run after the
-   * starter's. The reference is weak, because no callback follows them that could remove it.
+   * The thread's last ended transaction, which has to remain visible to the transaction listeners that run after the starter's own listener. The reference is weak, because after those listeners there is no further callback in which it could be cleared.
    */
   private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
       ThreadLocal.withInitial(() -> new WeakReference<>(null));
@@ -133,7 +132,7 @@ final class TransactionTracker implements BeanPostProcessor {
     }
   }
 
-  /** The open transaction that holds a resource of this factory. */
+  /** Returns the open transaction that holds the thread's resource from this factory, such as the connection from a data source. */
   static Optional<Tracked> of(Object factory) {
     return ownerOf(TransactionSynchronizationManager.getResource(factory)).filter(Tracked::isOpen);
   }
@@ -154,7 +153,7 @@ final class TransactionTracker implements BeanPostProcessor {
    */
   static Stream<Tracked> all() {
     Deque<Tracked> stack = STACK.get();
-    stack.removeIf(each -> each.execution.isCompleted()); // some failures reach no listener
+    stack.removeIf(each -> each.execution.isCompleted()); // Drop completed transactions here too, because after some failures Spring does not call the listener that removes them.
     return Stream.concat(
         stack.stream(),
         Stream.ofNullable(LAST_ENDED.get().get()).filter(last -> !last.execution.isCompleted()));

@@ -12,7 +12,7 @@ import org.outboxconnect.relay.RelayHealth;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
 
-/** Runs the relay from before the web server and the listeners start until nothing can send. */
+/** Starts and stops the embedded relay with the application. The relay starts before the web server and the Kafka listeners, and stops only when no bean can send events any more. */
 public final class ManagedRelay implements SmartLifecycle, DisposableBean {
 
   private final Supplier<OutboxRelay> starter;
@@ -102,8 +102,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Returns the action that notes this connection's database and wakes its tenant's relay. Run it
-   * when the transaction that has published on the connection has committed.
+   * Returns the action that notes this connection's database and wakes its tenant's relay. An application with a database for each tenant can run a relay for each of them (see {@link TenantRelays}). Run the action after the commit of the transaction that has published on this connection.
    */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);

@@ -6,7 +6,7 @@ import java.util.Map;
 public interface RelayConnection {
 
   /**
-   * Returns the current settings, which change with a new login, for example. It is fast and
+   * Returns the current settings, which can change at run time, for example when the producer gets new credentials. This method is fast and
    * thread-safe.
    */
   Map<String, Object> settings();

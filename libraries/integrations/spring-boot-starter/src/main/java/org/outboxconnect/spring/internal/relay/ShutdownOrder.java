@@ -50,8 +50,7 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
           List.of("org.springframework.cloud.stream.function.StreamBridge"));
 
   /**
-   * The type of executors, which count as senders. With await-termination, an executor runs its
-   * last tasks while it is destroyed.
+   * The type of executors, which count as senders. With Spring's await-termination setting, an executor runs its last tasks while it is being destroyed, and those tasks can send.
    */
   private static final String EXECUTOR = "java.util.concurrent.Executor";
 
@@ -71,12 +70,12 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
     }
     ConfigurableListableBeanFactory beans = context.getBeanFactory();
     String[] senders = beans.getDependentBeans(SENDERS);
-    if (senders.length > 0) { // only if outbox.kafka.topics lists topics
+    if (senders.length > 0) { // senders are registered only if outbox.kafka.topics lists topics
       List<String> created = List.of(beans.getSingletonNames());
       Stream.concat(
               Stream.of(senders), Stream.concat(namesOf(EXECUTOR), withDestroyCallbacks(beans)))
           .sorted(
-              Comparator.<String>comparingInt(created::indexOf).reversed()) // Spring's own order
+              Comparator.<String>comparingInt(created::indexOf).reversed()) // keeps Spring's own order of destruction, newest bean first
           .forEach(name -> beans.registerDependentBean(BeanNames.of(NAME, beans), name));
     }
     List<String> needed = List.of();
@@ -90,7 +89,7 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
   }
 
   /**
-   * Returns the beans with destroy callbacks, which can look up a template and send. It omits the
+   * Returns the beans with destroy callbacks. They count as senders, because such a callback can look up a template and send. It omits the
    * beans that the outbox needs, such as a database tunnel.
    */
   private Stream<String> withDestroyCallbacks(ConfigurableListableBeanFactory beans) {

@@ -48,7 +48,7 @@ final class TenantRelays {
   private final ScheduledExecutorService thread;
   private Map<String, String> logged = Map.of();
 
-  /** The databases that {@link #written} contained before the last search for new tenants. */
+  /** The databases that had already received events ({@link #written}) when the last search for new tenants began. Only these are reported as having no relay, because the next search may still start a relay for the others. */
   private volatile Set<String> reviewed = Set.of();
 
   private volatile @Nullable String primaryDatabase;
@@ -229,13 +229,12 @@ final class TenantRelays {
   }
 
   /**
-   * Closes the application's relay and those of all tenants. They all drain at once, so that the
-   * time does not grow with their number.
+   * Closes the application's relay and those of all tenants. A closing relay first publishes its waiting events. All relays do so concurrently, so that the shutdown time does not grow with their number.
    */
   void closeWith(OutboxRelay application) {
     List<CompletableFuture<Void>> closing = new ArrayList<>(List.of(closeAsync(application)));
     try {
-      if (!reviewed.containsAll(written)) { // a tenant may be too new to have a relay
+      if (!reviewed.containsAll(written)) { // Search for tenants once more, because a tenant that has just received its first events may have no relay yet.
         thread.submit(this::refresh).get(LAST_SEARCH_SECONDS, TimeUnit.SECONDS);
       }
     } catch (ExecutionException | TimeoutException e) {
