@@ -4,12 +4,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** See {@link CurrentTransaction#jdbc}. */
+/** The caller's JDBC transaction, in which {@link OutboxProducer} writes its records. {@link CurrentTransaction#jdbc} creates it. */
 record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
     implements CurrentTransaction {
   private static final String PROCESS = UUID.randomUUID().toString();
 
-  /** Identifies the driver's connection, because JDBC does not identify transactions. */
+  /** Returns an ID of the driver's connection. It stands in for an ID of the transaction, which JDBC does not provide. */
   @Override
   public String id() throws SQLException {
     Connection connection = HandlerConnection.unguarded(connections.get());
@@ -26,7 +26,7 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      SqlRefusal.rollBack(connection); // the inbox notices that, and counts a failed attempt
+      SqlRefusal.rollBack(connection); // This connection belongs to an inbox handler. The inbox notices the rollback, and counts a failed attempt to apply the message.
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()
         && !SqlRefusal.abort(connection)) {

@@ -11,7 +11,7 @@ import org.outboxconnect.client.internal.event.EventFault;
 import org.outboxconnect.client.internal.event.EventPayload;
 import org.outboxconnect.contract.internal.Hex;
 
-/** A writer's payload store and its limits. */
+/** Uploads a writer's large payloads to a {@link PayloadStore}, such as S3, so that the event carries only a reference. {@code thresholdBytes} is the size above which a payload is uploaded, and a payload above {@code maxBytes} is refused. */
 record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
 
   LargePayloads {
@@ -49,7 +49,7 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
     byte[] bytes = requireNonNull(event.payload().bytes());
     String sha256 = Hex.sha256(bytes);
     try {
-      // With the hash in its name, an event that reuses an ID cannot overwrite a published object.
+      // The object's name includes the payload's hash, so an event that reuses an ID cannot overwrite the payload of a published event.
       String location = requireNonNull(store.put(event.id() + "-" + sha256, bytes), "location");
       String contentType = event.headers().get(EventPayload.CONTENT_TYPE);
       return new PayloadReference(location, bytes.length, sha256, contentType).toJson();

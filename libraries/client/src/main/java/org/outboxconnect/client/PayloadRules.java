@@ -8,10 +8,10 @@ import org.outboxconnect.client.internal.event.TopicPattern;
 import org.outboxconnect.client.internal.jsonb.JsonbText;
 
 /**
- * Checks payloads, and decides which of them are published by reference.
+ * Checks payloads, and decides which of them are published by reference. Such a payload is uploaded to a {@link PayloadStore}, and the event carries only a reference to it.
  *
  * @param maxBytes the limit of a payload in the outbox
- * @param large null if there is no payload store
+ * @param large the payload store with its limits, or null if the writer has no payload store
  * @param isJsonb whether the database reformats JSON, as PostgreSQL does
  * @param maxStoredBytes the database's own limit on the payload's stored text, in which a binary payload is Base64
  */
@@ -31,7 +31,7 @@ record PayloadRules(
   boolean check(OutboxEvent event) throws EventFault {
     if (event.payload() instanceof EventPayload.Json json) {
       try {
-        long rendered = JsonbText.renderedBytes(json.column()); // also validates it
+        long rendered = JsonbText.renderedBytes(json.column()); // This call also validates the JSON.
         return isJsonb
             ? check(event, rendered, " as jsonb text output")
             : check(event, Text.utf8Length(json.column()), "");
@@ -55,7 +55,7 @@ record PayloadRules(
             ? valueBytes
             : valueBytes + Text.utf8Length(EventColumns.stored(event, ""));
     long limit = Math.min(maxBytes, event.isJson() ? maxStoredBytes : maxStoredBytes / 4 * 3);
-    if (event.original() != null) { // consumers of OutboxProducer's records cannot read a reference
+    if (event.original() != null) { // The event comes from OutboxProducer. Its payload is never uploaded, because consumers of such records cannot read a reference.
       if (bytes > limit) {
         throw new EventFault(
             "the record has %d bytes with its key and headers, more than the limit of %d"

@@ -13,8 +13,7 @@ public interface PayloadSerializer {
    * The text of exactly one JSON value.
    *
    * @param payload never null
-   * @throws Exception if the object can't be serialised. Its message may hold content, so it isn't
-   *     repeated: {@link InvalidEventException} names its type only
+   * @throws Exception if the object can't be serialised. The exception's message may contain payload data, so the resulting {@link InvalidEventException} names only the exception's type
    */
   String toJson(Object payload) throws Exception;
 }

@@ -44,7 +44,7 @@ final class Payloads {
     required(payload);
     requireNonNull(serializer, "serializer");
     return (topic, headers) -> {
-      Map<String, String> changed = new LinkedHashMap<>(headers); // the serializer may keep it
+      Map<String, String> changed = new LinkedHashMap<>(headers); // The serializer gets a copy, because it may keep a reference to the map.
       byte[] bytes = toBytes(payload, serializer, topic, changed);
       if (changed.containsKey(null) || changed.containsValue(null)) {
         throw refused(
@@ -80,13 +80,13 @@ final class Payloads {
           "make the serializer return bytes; to publish a null value, call tombstone()",
           null);
     }
-    return bytes.clone(); // it may be the payload itself, or a buffer that is reused
+    return bytes.clone(); // Copy the array, because it may be the caller's payload itself, or a buffer that the serializer reuses.
   }
 
   /**
    * The object as JSON text. The writer checks that it is one JSON value.
    *
-   * @param serializer null for Jackson
+   * @param serializer the serializer to use, or null to use Jackson
    * @throws InvalidEventException if the object cannot be serialized
    */
   static EventPayload.Json json(Object payload, @Nullable PayloadSerializer serializer) {
@@ -116,12 +116,12 @@ final class Payloads {
         if (failure.unsupportedType() == null) {
           throw failed(payload, failure, e);
         }
-        // Jackson 2 may be on the class path only for another library, without its java.time
+        // This serializer does not support a type in the payload, so try the next one. For example, Jackson 2 may be on the class path only for another library, without its java.time
         // module.
         unsupported = unsupported == null ? unsupported(payload, failure) : unsupported;
         continue;
       }
-      if (json == null) { // a foreign serializer is not bound by our annotations
+      if (json == null) { // The application's serializer can return null, although the interface declares a non-null result.
         throw refused(
             payload,
             "was serialized to null",

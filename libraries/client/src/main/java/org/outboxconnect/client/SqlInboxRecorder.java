@@ -37,7 +37,7 @@ final class SqlInboxRecorder implements InboxRecorder {
     try {
       Table inbox = schema.table();
       Set<UUID> fresh = new HashSet<>();
-      // Sorted, so that overlapping lists lock in the same order.
+      // Sort the IDs, so that transactions with overlapping lists lock their rows in the same order.
       for (UUID id :
           ids.stream().sorted(Comparator.comparing(UUID::toString)).distinct().toList()) {
         checks.requireSound(sql, inbox, what, () -> requireKey(sql, inbox, what));
@@ -76,7 +76,7 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Refuses a table whose key does not detect exactly the duplicates. It inserts test rows instead
+   * Refuses a table whose unique key misses a duplicate, or treats different rows as duplicates. This method inserts test rows instead
    * of reading the catalog, which differs on every database.
    */
   private static void requireKey(Sql sql, Table inbox, String what) throws SQLException {

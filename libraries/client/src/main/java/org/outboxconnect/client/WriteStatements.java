@@ -10,7 +10,7 @@ import org.outboxconnect.client.OutboxWriter.Command;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
- * The statements of one call on PostgreSQL: the optional locks of its aggregates, then its write.
+ * The statements that one call of {@link OutboxWriter} runs on PostgreSQL. If the writer locks aggregates, the first statement takes an advisory lock on the aggregate of each event. The other statements write the events.
  */
 final class WriteStatements {
 

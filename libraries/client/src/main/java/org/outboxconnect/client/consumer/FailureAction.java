@@ -8,7 +8,7 @@ public enum FailureAction {
    */
   RETRY,
   /**
-   * A dependency is down. Pauses the record's partition and retries without counting an attempt.
+   * A service that the handler depends on is down. Pauses the record's partition and retries without counting an attempt.
    * Once the outage has outlasted the consumer's {@code maxWait}, this acts like {@link #RETRY}.
    */
   WAIT,

@@ -30,10 +30,7 @@ import org.outboxconnect.contract.internal.Backoff;
  * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record
  * gets {@link Builder#attempts} attempts, counted across crashes. It then goes to the dead-letter
  * topic and has a row in {@code inbox_parked} until {@link DeadLetters#redrive} applies it. Outages
- * of the database, brokers or payload store are retried indefinitely and are not attempts, but a
- * connection that breaks three times in a row in the handler is a failure. If the database is
- * restored or a topic is recreated, the consumer rewinds. After a crash, the partition's next owner
- * processes the records that were in flight individually.
+ * of the database, brokers or payload store are retried indefinitely and do not count as attempts. However, if the database connection breaks three times in a row while the handler runs, that counts as a failure of the handler. If the database is restored or a topic is recreated, the consumer goes back to earlier offsets. After a crash, the consumer that takes over the partition processes the records that were in flight one at a time.
  */
 public final class InboxConsumer implements AutoCloseable {
 
@@ -55,7 +52,7 @@ public final class InboxConsumer implements AutoCloseable {
 
   /**
    * Waits for the brokers, joins the group and processes records until {@link #close} is called or
-   * this thread is interrupted. An interrupt flag stays set. While no broker answers, it logs a
+   * this thread is interrupted. After an interrupt, the thread's interrupt flag stays set. While no broker answers, it logs a
    * warning every 30 seconds.
    *
    * @throws InboxConsumerException if the dead-letter topic, a table or a privilege is missing, or
@@ -156,8 +153,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a function that identifies messages by their content. Messages that were applied without
-     * it look new.
+     * Sets a function that identifies messages by their content. A message that was applied before the function was set has another ID in the inbox, so it is not recognized as a duplicate.
      */
     public Builder idFunction(IdFunction function) {
       options.idFunction = requireNonNull(function, "function");
@@ -195,7 +191,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a context around each message's transaction. It implies {@link TransactionPer#RECORD}.
+     * Sets a {@link MessageContext}, which runs the application's code around each message's transaction. Setting it implies {@link TransactionPer#RECORD}.
      */
     public Builder context(MessageContext context) {
       options.context = requireNonNull(context, "context");
@@ -209,10 +205,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets how long a partition waits for a dependency before failures count as attempts; 10
-     * minutes by default, and zero for not at all. The time starts again when the handler succeeds,
-     * and when the partition gets another owner. Records that were in the topic when the time ran
-     * out do not wait again.
+     * Sets how long a partition waits for a service that the handler depends on, before failures count as attempts; see {@link FailureAction#WAIT}. The default is 10 minutes, and zero turns the waiting off. The time starts again when the handler succeeds, and when the partition is assigned to another consumer. Once the time has run out, the records that are already in the topic do not get a new waiting period.
      */
     public Builder maxWait(Duration maxWait) {
       options.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");
@@ -281,7 +274,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Handles up to this many keys at the same time, also of one partition. It is off by default.
+     * Handles the records of up to this many keys at the same time, even if they are in the same partition. It is off by default.
      * The records of a key still run in order, each in its own transaction, and records without a
      * key count as one key of their partition. While a record waits for a retry, only its key
      * waits.
@@ -340,7 +333,7 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Fetches payloads of up to 64 MiB from a store. Without one, references are dead-lettered. */
+    /** Fetches payloads of up to 64 MiB from the payload store to which the writer has uploaded them. Without a payload store, a record that carries only a reference to its payload is dead-lettered. */
     public Builder payloadStore(PayloadStore store) {
       return payloadStore(store, StoredPayloads.NONE.maxBytes());
     }
@@ -348,8 +341,7 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Fetches and verifies the payloads that were published by reference.
      *
-     * @param maxBytes a larger payload is dead-lettered, and a batch whose payloads are larger
-     *     together is processed one record at a time
+     * @param maxBytes the size limit. A record with a larger payload is dead-lettered. If the payloads of a batch together exceed the limit, the batch is processed one record at a time
      */
     public Builder payloadStore(PayloadStore store, int maxBytes) {
       options.payloads = new StoredPayloads(requireNonNull(store, "store"), maxBytes);

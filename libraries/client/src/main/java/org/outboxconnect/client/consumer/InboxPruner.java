@@ -34,8 +34,7 @@ import org.outboxconnect.client.internal.InboxSchema;
  * the check did not cover.
  *
  * <p>The whole table is pruned, so every consumer with rows in it must be named. Several threads
- * and processes may prune at once. If a dead letter was applied at a later delivery, its row in
- * {@code inbox_parked} is deleted before its inbox row, so that a redrive cannot apply it twice.
+ * and processes may prune at once. A dead-lettered record may have been applied after all, when Kafka delivered it again. The pruner then deletes its row in {@code inbox_parked} before its inbox row, so that a redrive cannot apply it a second time.
  */
 public final class InboxPruner {
 
@@ -221,15 +220,14 @@ public final class InboxPruner {
     }
 
     /**
-     * Declares that the sources' offsets are never reset, so topics may keep records beyond {@code
-     * keep}.
+     * Declares that nobody resets the offsets of the consumer groups that are named with {@link #source}. Pruning is then allowed even if a topic keeps records for longer than {@code keep}.
      */
     public Builder acceptOffsetsSetBack() {
       this.offsetsSetBackAccepted = true;
       return this;
     }
 
-    /** Declares that the sources' groups are never empty for {@code offsets.retention.minutes}. */
+    /** Declares that the consumer groups that are named with {@link #source} are never without members for as long as {@code offsets.retention.minutes}, after which Kafka would delete their offsets. */
     public Builder acceptOffsetsExpire() {
       this.offsetsExpireAccepted = true;
       return this;

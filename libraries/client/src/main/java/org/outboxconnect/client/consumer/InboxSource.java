@@ -9,8 +9,7 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
 
 /**
- * The source of one consumer's inbox messages, which {@link InboxPruner} inspects to determine
- * whether they can be redelivered. Immutable.
+ * The consumer group and the topics from which one consumer receives its messages. {@link InboxPruner} inspects them to determine whether messages in the inbox can be redelivered. Immutable.
  *
  * @param consumer its name in the inbox
  * @param group its {@code group.id}

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public interface MessageContext {
 
   /**
-   * Sets the context, also for a duplicate. An exception counts as a failure of the handler.
+   * Sets the context. This is called for every message, even one that turns out to be a duplicate. An exception counts as a failure of the handler.
    *
    * @param message the message. If its payload is in a payload store, the payload has not been fetched yet, and the value is only the reference to it
    * @return what removes the context when the transaction has ended; null if this message needs

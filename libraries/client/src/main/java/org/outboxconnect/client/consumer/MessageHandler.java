@@ -10,8 +10,7 @@ import java.sql.Connection;
 public interface MessageHandler {
 
   /**
-   * Writes the effect of the message on this connection. The consumer commits, rolls back and
-   * closes.
+   * Writes the effect of the message on this connection. Do not commit, roll back or close the connection, because the consumer does that.
    *
    * <p>What happens outside of this database isn't undone by a rollback and may happen again. Give
    * such calls {@link InboxMessage#id()} as their idempotency key, so that the other side detects a

@@ -27,7 +27,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
 
     /**
      * A group that is empty for {@code offsets.retention.minutes} loses its offsets and restarts at
-     * the earliest record. If that never happens, call {@link
+     * the earliest record. If the group is never empty for that long, call {@link
      * InboxPruner.Builder#acceptOffsetsExpire()}.
      */
     OFFSETS_EXPIRE,
@@ -39,8 +39,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     RESET_REACHES_BACK,
 
     /**
-     * Uncommitted records are older than {@code keep} allows, and may have been handled before a
-     * crash. A transaction marker at the end of a topic counts as an uncommitted record. Let the consumer catch up.
+     * Some records after the group's committed offset are older than {@code keep} allows. They may have been handled just before a crash, and would then be redelivered. A Kafka transaction marker at the end of a topic counts as such a record. Let the consumer catch up.
      */
     GROUP_BEHIND,
 

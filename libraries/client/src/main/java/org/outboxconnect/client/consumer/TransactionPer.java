@@ -11,6 +11,6 @@ public enum TransactionPer {
    */
   BATCH,
 
-  /** One record: for handlers that hold locks which others wait for. */
+  /** One record per transaction. Use this if the handler takes locks that other transactions wait for. */
   RECORD
 }

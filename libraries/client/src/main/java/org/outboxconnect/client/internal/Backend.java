@@ -33,8 +33,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   }
 
   /**
-   * Runs the work on a borrowed connection in auto-commit mode. A pool may hand out connections
-   * with auto-commit off or at another isolation level.
+   * Runs the work on a borrowed connection in auto-commit mode. The connection is first set to auto-commit and READ COMMITTED, because a pool may hand out connections with auto-commit off or at another isolation level.
    */
   static <T> T inAutoCommit(DataSource pool, Work<T> work) throws SQLException {
     return SqlDatabase.borrow(
@@ -55,7 +54,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
-  /** Makes the commit wait for its flush, because a Kafka offset is committed after it. */
+  /** Makes the commit of the current transaction wait until it is flushed to disk. A Kafka offset is committed afterwards, so the transaction must not be lost in a crash. */
   void requireDurableCommit() throws SQLException;
 
   /** Looks for a defect in the definition of table {@code inbox}, such as a missing primary key. Only PostgreSQL is checked; the result is empty for other databases. */

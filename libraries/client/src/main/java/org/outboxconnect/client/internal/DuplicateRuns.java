@@ -4,7 +4,7 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 
 /**
- * Warns once of each run of duplicates that is longer than a crash or rebalance explains.
+ * Logs a warning when a consumer skips more consecutive records as duplicates than a crash or rebalance would explain. Each such run of duplicates is logged once.
  * Thread-safe.
  */
 public final class DuplicateRuns {

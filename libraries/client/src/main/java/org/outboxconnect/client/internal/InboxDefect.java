@@ -4,13 +4,13 @@ import org.outboxconnect.contract.internal.Hinted;
 
 /** A definition of table {@code inbox} under which it cannot detect duplicates correctly. */
 public enum InboxDefect {
-  /** The name belongs to a table of the application. */
+  /** The table named {@code inbox} is an unrelated table of the application. */
   OTHER_TABLE(
       "lacks the column consumer or message_id, so it is not the one that the migrations create",
       "run the inbox migrations in a separate schema, and name it with Inbox.inSchema or the"
           + " builder's schema method"),
 
-  /** The key is missing, on other columns, partial, invalid or deferrable. */
+  /** The primary key is missing, on other columns, partial, invalid or deferrable. */
   NO_KEY(
       "has no valid, non-deferrable primary key on exactly (consumer, message_id), so duplicates"
           + " could be applied or first deliveries skipped",

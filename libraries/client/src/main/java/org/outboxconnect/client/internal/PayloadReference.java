@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param size in bytes
  * @param sha256 in lower-case hexadecimal
- * @param contentType the event's own header, if it had one
+ * @param contentType the event's original header {@code content-type}, if it had that header
  */
 public record PayloadReference(
     String location, long size, String sha256, @Nullable String contentType) {

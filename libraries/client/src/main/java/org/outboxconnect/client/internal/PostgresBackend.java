@@ -11,7 +11,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.internal.PostgresExpiry;
 
-/** PostgreSQL, with the functions of the migrations. */
+/** The {@link Backend} for PostgreSQL. It calls the SQL functions that the migrations create. */
 public record PostgresBackend(Connection connection) implements Backend {
 
   /**
@@ -66,7 +66,7 @@ public record PostgresBackend(Connection connection) implements Backend {
         message);
   }
 
-  /** Subtracts the time in seconds, because a day may have 23 hours in the session's time zone. */
+  /** Returns the database's current time minus the duration. The duration is subtracted as seconds rather than days, because a day may have 23 hours in the session's time zone. */
   @Override
   public OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException {
     String sql = "SELECT clock_timestamp() - make_interval(secs => ?)";

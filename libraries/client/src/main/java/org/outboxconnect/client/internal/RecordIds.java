@@ -38,8 +38,7 @@ public final class RecordIds {
   }
 
   /**
-   * Returns what releases up to 0.7.0 made of a value with irregular groups; null for any other.
-   * Different values share that UUID, so an inbox may be asked for it, but must never record it.
+   * Returns the UUID that releases up to 0.7.0 parsed from a value whose groups of digits do not have the usual lengths. Those releases dropped the digits that did not fit. Returns null for any other value. Different values can result in the same truncated UUID, so callers may look it up in an inbox, but must never record it there.
    */
   public static @Nullable UUID truncatedUuid(@Nullable Header header) {
     boolean isIrregular =
@@ -55,7 +54,7 @@ public final class RecordIds {
   }
 
   private static @Nullable UUID parse(@Nullable Header header) {
-    // UUID.fromString also accepts shorter texts.
+    // Check the length here, because UUID.fromString also accepts shorter texts.
     if (header == null || header.value() == null || header.value().length != UUID_LENGTH) {
       return null;
     }
@@ -94,8 +93,7 @@ public final class RecordIds {
   }
 
   /**
-   * Derives the identity of a record without an event ID from its position. The timestamp differs
-   * when a recreated topic reuses the offset.
+   * Derives the identity of a record without an event ID from its position. The timestamp is included, so that the identity differs when a recreated topic reuses the offset.
    */
   public static UUID ofPosition(String topic, int partition, long offset, long timestamp) {
     return withTime(

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.outboxconnect.contract.internal.Causes;
 
-/** Stands for an exception and its causes without their messages, which may contain content. */
+/** A copy of an exception and its causes without their messages, which may quote an event's payload or headers. */
 public final class Redacted extends Exception {
 
   private static final long serialVersionUID = 1L;

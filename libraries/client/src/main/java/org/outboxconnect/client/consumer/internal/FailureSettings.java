@@ -10,7 +10,7 @@ import org.outboxconnect.client.internal.Redacted;
 /**
  * How a consumer treats handlers that fail or hang.
  *
- * @param timeout null for none
+ * @param timeout how long one call of the handler may run; null if there is no limit
  * @param redriveInterval null if dead letters are redriven only on request
  */
 public record FailureSettings(
@@ -22,7 +22,7 @@ public record FailureSettings(
     boolean logsMessages,
     SafeListener<Consumer<DeadLetterNotice>> deadLetters) {
 
-  /** The failure as it may be logged. */
+  /** Returns the failure in the form that may be logged. Unless {@code logsMessages} is set, the exceptions' messages are removed, because they may quote a payload. */
   public Throwable loggable(Throwable failure) {
     return logsMessages ? failure : new Redacted(failure, Failures::describe);
   }

@@ -15,7 +15,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 public final class KafkaSettings {
 
   private static final int DEFAULT_MAX_POLL_INTERVAL_MS = 300_000;
-  private static final int MAX_REQUEST_BYTES = 32 << 20; // the brokers' limit applies
+  private static final int MAX_REQUEST_BYTES = 32 << 20; // This is deliberately high, so that the brokers' limit decides how large a dead letter may be.
   private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(30);
 
   /** Keys that a consumer without a group ignores or rejects. */
@@ -91,10 +91,10 @@ public final class KafkaSettings {
     Map<String, Object> consumer = new HashMap<>();
     // A group that is new, or whose offsets expired, must not skip records.
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-    // A relay may write in Kafka transactions, and abort one.
+    // A relay may write in Kafka transactions, and the records of an aborted transaction must not be applied.
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-    // The broker would create a missing topic with its default partition count, and adding
-    // partitions later moves keys.
+    // Do not create topics. The broker would create a missing topic with its default partition count, and adding
+    // partitions later moves keys to other partitions.
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     consumer.putAll(given);
     consumer.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);

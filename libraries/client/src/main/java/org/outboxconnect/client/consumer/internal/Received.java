@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
 
-/** A Kafka record with its message, or with the reason why it has none. */
+/** A polled Kafka record, together with the {@link InboxMessage} that was decoded from it, or with the reason why it could not be decoded. */
 public sealed interface Received {
 
   /** The record as it was polled. */
@@ -39,7 +39,7 @@ public sealed interface Received {
   /**
    * A record that a handler can process.
    *
-   * @param inboxId the ID that the inbox records. It is the message's identity, except that a replay addressed to this consumer gets a derived ID, so that the event is applied once more
+   * @param inboxId the ID that the inbox records. It is the message's identity, except for a replay, which is a past event that an operator has had published again. A replay that is addressed to this consumer gets a derived ID, so that the event is applied once more
    * @param truncatedId the identity that earlier releases gave the record, if they dropped digits when they parsed its ID as a UUID; null for all other records
    */
   record WithMessage(

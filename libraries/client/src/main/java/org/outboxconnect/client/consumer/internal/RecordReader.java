@@ -37,7 +37,7 @@ public final class RecordReader {
           "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean");
 
   /**
-   * Creates a reader. {@code idSources} maps a topic to a source name, which is combined with an ID that is not a UUID to derive a UUID. The reader asks the inbox whether a record is a replay that is addressed to this consumer.
+   * Creates a reader. {@code idSources} maps a topic to a source name, which is combined with an ID that is not a UUID to derive a UUID. The reader asks the inbox whether a record is a replay, that is, a past event that was published again for this consumer to apply once more.
    */
   public RecordReader(
       Map<String, String> idSources, IdentifyBy identifyBy, IdFunction idFunction, Inbox inbox) {
@@ -101,7 +101,7 @@ public final class RecordReader {
     try {
       formerlyChosen = idFunction.idOf(messageOf(raw, truncated));
     } catch (RuntimeException e) {
-      return null; // then an earlier release has not applied it either
+      return null; // The ID function would have thrown in an earlier release too, so that release has not applied the record.
     }
     return formerlyChosen == null || formerlyChosen.equals(chosen)
         ? null

@@ -31,7 +31,7 @@ public sealed interface EventPayload {
   /**
    * JSON text.
    *
-   * @param type of the serialized object; null if the caller gave the text
+   * @param type the class of the object that was serialized; null if the caller gave the text
    */
   record Json(String column, @Nullable Class<?> type) implements EventPayload, Source {
     @Override
@@ -62,7 +62,7 @@ public sealed interface EventPayload {
    *
    * @param topic the topic that a serializer was given; null if there was no serializer
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared or exposed
+  @SuppressWarnings("ArrayRecordComponent") // An array component is safe here, because instances are never compared or exposed to applications.
   record Binary(byte[] bytes, @Nullable String topic) implements EventPayload {
     @Override
     public PayloadFormat format() {

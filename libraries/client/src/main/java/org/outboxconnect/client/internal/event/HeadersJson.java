@@ -14,7 +14,7 @@ public record HeadersJson(String json, int members) {
   private static final HeadersJson EMPTY = new HeadersJson("{}", 0);
   private static final String HEX = "0123456789abcdef";
 
-  /** The headers as JSON; names and values hold no unpaired surrogates. */
+  /** Converts the headers to JSON. Their names and values must not contain unpaired surrogates. */
   public static HeadersJson of(Map<String, String> headers) {
     if (headers.isEmpty()) {
       return EMPTY;
@@ -47,7 +47,7 @@ public record HeadersJson(String json, int members) {
     appendString(json, value);
   }
 
-  /** Appends a JSON string, escaped exactly as PostgreSQL does it, so that the lengths agree. */
+  /** Appends a JSON string, escaped exactly as PostgreSQL does it, so that its length equals that in PostgreSQL's jsonb text output. */
   public static void appendString(StringBuilder json, String text) {
     json.append('"');
     for (int i = 0; i < text.length(); i++) {

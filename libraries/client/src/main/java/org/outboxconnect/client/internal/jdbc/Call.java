@@ -5,12 +5,12 @@ import java.util.List;
 /**
  * Describes a call of this module for its error messages.
  *
- * @param what it does, as in "append 3 events"
- * @param uses the function or table, quoted as in SQL
+ * @param what what the call does, as in "append 3 events"
+ * @param uses the function or table that the call uses, quoted as in SQL
  * @param migrations the folder of the migrations that create that function or table
- * @param grant what a role needs to use it
+ * @param grant the hint that says which privileges a role needs for that function or table
  * @param ids the IDs of its events, in order
- * @param alternative a second remedy if what it uses is missing; empty if there is none
+ * @param alternative a remedy other than running the migrations, to suggest if that function or table is missing; empty if there is no other remedy
  */
 public record Call(
     String what,

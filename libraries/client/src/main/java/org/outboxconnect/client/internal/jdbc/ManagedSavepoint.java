@@ -9,9 +9,9 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * A savepoint that also works in a JTA or XA transaction. Drivers and pools refuse JDBC's savepoint
- * methods there, but the servers accept the statements.
+ * methods there, but the servers accept the equivalent SQL statements, so this class falls back to those.
  *
- * @param savepoint null if it was set by a statement
+ * @param savepoint the JDBC savepoint; null if the savepoint was set with an SQL statement instead
  */
 public record ManagedSavepoint(Connection connection, String name, @Nullable Savepoint savepoint) {
 

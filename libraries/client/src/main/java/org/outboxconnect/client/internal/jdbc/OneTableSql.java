@@ -30,7 +30,7 @@ public final class OneTableSql {
   private static final String ONE_ROW = "?::uuid, ?::text, ?::text, ?::text, ?::jsonb, ?::jsonb";
 
   /**
-   * Expands six array parameters into rows. Each is first cast to text[], because Vert.x accepts
+   * Expands six array parameters into rows. Each is first cast to text[], because the Vert.x PostgreSQL client, with which a caller may run these statements, accepts
    * strings only for a parameter of that type.
    */
   private static final String MANY_ROWS =
@@ -40,9 +40,7 @@ public final class OneTableSql {
   /**
    * The FROM and WHERE clauses of the insert. They produce one row, but raise an error if the table was created by a full installation. They recognize such a table by the columns that the SQL function {@code outbox_is_outbox} requires. A one-table outbox that a full installation has taken over (adopted) is accepted, because adoption adds no column.
    *
-   * <p>The inner name {@code position} means the table's column if there is one, which is NULL
-   * here, and otherwise the outer constant. For a table without that column, the planner therefore
-   * removes the whole condition, and a write reads no catalog. The alternative would be for the writer to check once and remember the result, but that would miss a later change of the table or the search path. PostgreSQL plans the statement again after such a change.
+   * <p>The catalog is read only if the table has a column {@code position}, as a full installation's table does. The lateral subquery tests that by name resolution. If the table has the column, the name refers to that column of a NULL row. If not, it refers to the constant 0 of the outer query, and the planner removes the whole condition. The alternative would be for the writer to check once and remember the result, but that would miss a later change of the table or the search path. PostgreSQL plans the statement again after such a change.
    */
   private static final String UNLESS_FULL_INSTALLATION =
       """

@@ -40,14 +40,14 @@ public record TraceContext(List<String> members) {
    */
   public static TraceContext of(Map<String, String> values) {
     String traceparent = Traceparent.trim(values.getOrDefault(TRACEPARENT, ""));
-    // A traceparent of a future version can end in any characters, even unstorable ones.
+    // A valid traceparent of a future W3C version can end in any characters, so also check that PostgreSQL can store them.
     if (!Traceparent.isValid(traceparent) || Text.unstorable(traceparent).isPresent()) {
       return NONE;
     }
     List<String> members = new ArrayList<>();
     members.add(member(TRACEPARENT, traceparent));
     String tracestate = Traceparent.trim(values.getOrDefault(TRACESTATE, ""));
-    // A long tracestate is not shortened here, because the relay shortens it and counts that.
+    // A long tracestate is not shortened here, because the relay shortens it, and counts how often it has had to do so.
     if (Tracestate.of(tracestate).hasMembers()) {
       members.add(member(TRACESTATE, tracestate));
     }

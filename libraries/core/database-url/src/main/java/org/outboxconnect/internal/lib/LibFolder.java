@@ -27,7 +27,7 @@ public final class LibFolder {
    */
   private static final String LOADER = "outbox-tool-with-lib";
 
-  /** The exit code with which the launcher also reports a broken installation. */
+  /** The exit code for a broken installation. The launcher script that starts the tool uses the same code. */
   private static final int CANNOT_START = 127;
 
   private LibFolder() {}
@@ -62,7 +62,7 @@ public final class LibFolder {
    * itself in a folder {@code lib}, so the jars there that are not tools are added too.
    */
   private static List<Path> classPath(Path jar) {
-    List<Path> jars = new ArrayList<>(List.of(jar)); // first, so that its own libraries win
+    List<Path> jars = new ArrayList<>(List.of(jar)); // The tool's jar comes first, so that the libraries in it take precedence over those in the other jars.
     jars.addAll(jarsIn(jar.resolveSibling("lib")));
     if (isReleasedTool(jar)) {
       jarsIn(jar.resolveSibling(".")).stream()
@@ -100,7 +100,7 @@ public final class LibFolder {
   private static void run(Class<?> main, URL[] urls, String[] arguments) {
     ClassLoader loader = new URLClassLoader(LOADER, urls, ClassLoader.getPlatformClassLoader());
     MixedReleases.in(loader).ifPresent(LibFolder::refuse);
-    Thread.currentThread().setContextClassLoader(loader); // where JDBC looks for its driver
+    Thread.currentThread().setContextClassLoader(loader); // JDBC looks for drivers through the context class loader.
     try {
       loader
           .loadClass(main.getName())

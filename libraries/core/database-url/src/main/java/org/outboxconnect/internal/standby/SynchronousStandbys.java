@@ -16,7 +16,7 @@ import org.outboxconnect.contract.internal.Queries;
  */
 public record SynchronousStandbys(String setting) {
 
-  /** What happens while a connector is chosen. */
+  /** What happens while PostgreSQL has chosen a connector as a synchronous standby. */
   public static final String IMPACT =
       "Commits wait for the connector, which can take seconds, and succeed although no replica has them";
 
@@ -27,7 +27,7 @@ public record SynchronousStandbys(String setting) {
   /** What happens while too few standbys are streaming. */
   public static final String BLOCKED_IMPACT = "Commits wait, including those of your services";
 
-  /** How to end that wait, as an imperative without a full stop. */
+  /** How to end the wait that {@link #BLOCKED_IMPACT} describes, as an imperative without a full stop. */
   public static final String BLOCKED_FIX =
       "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)";
 
@@ -49,8 +49,7 @@ public record SynchronousStandbys(String setting) {
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
   /**
-   * The name of Neon's storage in the setting. It is a background worker, which pg_stat_replication
-   * may not list.
+   * The value of the setting on Neon, a managed PostgreSQL service, where it stands for the storage layer. That is a background worker, which pg_stat_replication may not list, so it is never reported as a missing standby.
    */
   private static final String NEON_STORAGE = "walproposer";
 

@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Limit {
   /** {@code max_slot_wal_keep_size}: the slot is invalidated. */
   SLOT_KEEP_SIZE,
-  /** The volume of the WAL: the server stops. */
+  /** The size of the disk volume that holds the WAL: the server stops when the volume is full. */
   WAL_VOLUME,
   /** {@code idle_replication_slot_timeout}: the slot is invalidated at the next checkpoint. */
   IDLE_TIMEOUT,

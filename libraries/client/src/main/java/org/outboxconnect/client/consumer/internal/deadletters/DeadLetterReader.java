@@ -31,7 +31,7 @@ public final class DeadLetterReader {
 
   private DeadLetterReader() {}
 
-  /** Passes on this consumer's dead letters, as they were in their source topic. */
+  /** Calls the action for each of this consumer's dead letters. Each record is given the topic, partition and offset that it had before it was dead-lettered. */
   public static void read(Settings settings, Consumer<Received> action) {
     try (KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
@@ -64,7 +64,7 @@ public final class DeadLetterReader {
     while (ends.entrySet().stream()
         .anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
       ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-      if (records.isEmpty()) { // a topic that was recreated meanwhile never reaches the old end
+      if (records.isEmpty()) { // Lower the end offsets if the topic has been recreated meanwhile, because the reader would never reach the old ones.
         consumer.endOffsets(partitions).forEach((each, end) -> ends.merge(each, end, Math::min));
       }
       for (ConsumerRecord<byte[], byte[]> record : records) {

@@ -45,8 +45,7 @@ record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
   }
 
   /**
-   * Whether the topic was recreated after this bookmark was written. A topic in another cluster
-   * does not count: it is a mirror with translated offsets.
+   * Whether the topic was recreated after this bookmark was written. A topic in another cluster does not count as recreated. It is taken to be a mirror of the original topic, to which the group's offsets have been translated.
    */
   boolean predates(TopicIdentity current) {
     return topic != null

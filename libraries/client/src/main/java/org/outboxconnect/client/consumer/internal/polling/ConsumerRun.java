@@ -109,13 +109,13 @@ public final class ConsumerRun {
       try {
         loop.shutDown();
       } catch (RuntimeException e) {
-        if (!e.equals(failure)) { // Kafka reuses exceptions, and one cannot suppress itself
+        if (!e.equals(failure)) { // Kafka can throw the same exception object again, and addSuppressed rejects the exception itself.
           failure.addSuppressed(e);
         }
       }
       throw failure;
     }
-    interrupted |= Thread.interrupted(); // cleared until the shutdown is complete
+    interrupted |= Thread.interrupted(); // Clear the interrupt flag, so that it does not disturb the shutdown. run() sets it again afterwards.
     loop.shutDown();
     LOG.log(Level.INFO, "Inbox consumer [{0}] has stopped", settings.name());
   }

@@ -86,7 +86,7 @@ final class Offsets {
     return recreated;
   }
 
-  /** The partitions whose offset was committed in another cluster. */
+  /** The partitions whose offset was committed in another Kafka cluster, from which the topic has been mirrored. */
   Set<TopicPartition> mirrored() {
     return mirrored;
   }
@@ -97,7 +97,7 @@ final class Offsets {
     return checkpoints;
   }
 
-  /** Takes over the progress of a batch, for the next commit. */
+  /** Notes the offsets that a batch has reached, so that the next call of {@link #commit} commits them. */
   void advance(Batch batch) {
     batch
         .commits()

@@ -77,7 +77,7 @@ final class PollLoop implements ConsumerRebalanceListener {
         settle(inFlight);
         if (!closing.isRequested()) {
           worker.watch();
-          begin(poll(Duration.ZERO)); // with a backlog, the next records are buffered
+          begin(poll(Duration.ZERO)); // Poll without waiting. If there is a backlog, the Kafka consumer has already buffered the next records.
         }
       } else {
         worker.watch();
@@ -153,7 +153,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Checks that no position belongs to a deleted topic. Returns false if the records must not be
+   * Checks that none of the consumer's positions is an offset in a topic that has since been deleted and recreated. Returns false if the records must not be
    * handled; they are then polled again.
    */
   private boolean verifyPositions(ConsumerRecords<byte[], byte[]> records) {
@@ -252,13 +252,13 @@ final class PollLoop implements ConsumerRebalanceListener {
       if (pause.isZero()) {
         ifAssigned(Set.of(partition), each -> consumer.resume(List.of(each)));
       } else if (pause.compareTo(timeout) < 0) {
-        timeout = pause.plusMillis(1); // Kafka rounds down
+        timeout = pause.plusMillis(1); // Add a millisecond, because Kafka rounds the timeout down to whole milliseconds.
       }
     }
     return timeout;
   }
 
-  /** Returns to the position that the database has, or to the beginning if it has none. */
+  /** Seeks back after the database has lost transactions. The partition is read again from the offset that {@code inbox_progress} has for it, or from the beginning if that table has no row for it. */
   private void rewind(TopicPartition partition, OptionalLong finishedTo) {
     LOG.log(
         Level.WARNING,
@@ -324,7 +324,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
     if (inFlight != null && inFlight.touches(partitions)) {
-      worker.stop(); // the new owner counts its own attempts
+      worker.stop(); // Make no further attempts on these records. The partitions' new owner makes and counts its own attempts.
     }
     forget(partitions);
     logChange("has lost", partitions);

@@ -64,7 +64,7 @@ final class TopicIdentities implements AutoCloseable {
     }
   }
 
-  /** Discards a request in flight, whose answer may be older than an offset read just now. */
+  /** Discards the pending request, and makes the next {@link #poll} send a new one. Call this after reading committed offsets, because the pending answer may describe the topic as it was before those offsets were committed. */
   void expire() {
     pending = null;
     dueAt = System.nanoTime();

@@ -62,7 +62,7 @@ public final class Batch {
    *
    * @param positions the consumer's positions after the poll, which skip transaction markers
    * @param checkpoints the checkpoint of every assigned partition
-   * @param mirrored the partitions whose checkpoint comes from another cluster
+   * @param mirrored the partitions whose checkpoint was committed in another Kafka cluster, from which the topic has been mirrored
    */
   public Batch(
       ConsumerRecords<byte[], byte[]> polled,

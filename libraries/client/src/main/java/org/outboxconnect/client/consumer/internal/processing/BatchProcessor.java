@@ -85,7 +85,7 @@ final class BatchProcessor implements Processor {
     if (begun.hasDeadLetters()) {
       begun.batch().awaitRelease();
       Set<TopicPartition> active = ends(records).keySet();
-      topic.send( // resend: a row in inbox_parked does not prove that the topic has the record
+      topic.send( // Send redelivered dead letters again, because a row in inbox_parked does not prove that the dead-letter topic has the record.
           begun.parked().redelivered().stream()
               .filter(letter -> active.contains(letter.record().partition()))
               .toList(),
@@ -105,7 +105,7 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Applies the records in transactions of about 100 ms. After a conflict, it applies the rest
+   * Applies the records in transactions of about 100 ms. After a conflict with another transaction, such as a deadlock, it applies the rest
    * individually, because transactions with one record hold the fewest locks.
    */
   private void processInParts(Begun begun, List<Received> records) {
@@ -113,7 +113,7 @@ final class BatchProcessor implements Processor {
       try {
         processGroup(begun, rest.subList(0, Math.min(size.records(), rest.size())));
       } catch (Regroup.TooLarge tooLarge) {
-        // The next part is smaller.
+        // The transaction had too many records and was rolled back. The next iteration tries again with fewer.
       } catch (Regroup.Conflicted conflicted) {
         processSeparated(begun, remaining(begun, rest));
         return;
@@ -128,7 +128,7 @@ final class BatchProcessor implements Processor {
         .toList();
   }
 
-  /** Applies the records together, unless their stored payloads are too large for the memory. */
+  /** Applies the records together, unless the payloads that must be fetched from the payload store are too large to be in memory at the same time. In that case it applies them individually. */
   private void processGroup(Begun begun, List<Received> records) {
     if (settings.payloads().fitTogether(records)) {
       processTogether(begun, records);
@@ -137,7 +137,7 @@ final class BatchProcessor implements Processor {
     }
   }
 
-  /** Retries the records that were postponed, and returns those that can follow them. */
+  /** Retries the records whose partitions were paused for a later attempt, and returns the batch's other records. If a record is postponed again, the later records of its partition are left out. */
   private List<Received> retry(Begun begun, List<Received> resumed) {
     List<Received> rest = new ArrayList<>(begun.records());
     for (Received record : resumed) {
@@ -175,8 +175,7 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Removes the in-flight marks of these partitions. A partition between two attempts keeps its
-   * mark, so that its next owner continues to count.
+   * Removes the in-flight marks of these partitions. A partition whose record is waiting for its next attempt keeps its mark, so that the partition's next owner continues the count of attempts.
    */
   private void cancel(Set<TopicPartition> partitions) {
     Set<TopicPartition> idle = new HashSet<>(partitions);
@@ -198,7 +197,7 @@ final class BatchProcessor implements Processor {
       size.committed(selected.size(), applied.calls(), applied.handlerTime());
       begun.batch().finished(ends);
     } catch (Regroup regroup) {
-      throw regroup; // the records stay in flight
+      throw regroup; // The caller retries the records in smaller groups, so they keep their in-flight marks.
     } catch (Stopped | InboxConsumerException notACrash) {
       cancel(begun.batch().ranges().keySet());
       throw notACrash;
@@ -216,8 +215,7 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Inserts the message IDs while the previous offsets are being committed; only the handler has to
-   * wait for that. If the commit is slow, rolls back and waits outside the transaction.
+   * Applies the records in one transaction. The message IDs are inserted into the inbox while the polling thread is still committing the previous batch's offsets. Only the handler has to wait for that commit; see {@link Batch#release}. If the commit is slow, this method rolls back, waits outside the transaction and starts again.
    */
   private Applied applyWhenReleased(
       Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
@@ -250,7 +248,7 @@ final class BatchProcessor implements Processor {
     }
   }
 
-  /** Applies or dead-letters one record. Returns false if it is postponed instead. */
+  /** Applies or dead-letters one record. Returns false if the record is postponed instead, which means that its partition is paused until a later attempt. */
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
@@ -266,7 +264,7 @@ final class BatchProcessor implements Processor {
         ends(List.of(record)));
   }
 
-  /** Applies or dead-letters the record and advances to {@code ends}, unless it is postponed. */
+  /** Applies or dead-letters the record and advances the partitions' progress to the offsets in {@code ends}. Returns false, without advancing, if the record is postponed. */
   private boolean settle(
       Begun begun,
       Received record,

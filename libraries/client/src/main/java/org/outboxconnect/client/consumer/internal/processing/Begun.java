@@ -19,7 +19,7 @@ import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.TestResets;
 
-/** A batch's records, and what the tables held about them when it began. */
+/** A batch whose processing has begun. It holds the batch's records, and what the tables {@code inbox_progress} and {@code inbox_parked} contained about them at that moment. */
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
@@ -41,7 +41,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
             ? tables.parked().find(records, batch.ranges())
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
-    // Look for a defect of the inbox table. For other batches, the first insert into the inbox does this check.
+    // Check that the inbox table can detect duplicates, if the batch is empty or has dead letters. For any other batch, the first insert into the inbox does this check.
     if (records.isEmpty() || begun.hasDeadLetters()) {
       Optional<InboxDefect> defect = Backend.of(tables.connection()).findDefect(settings.schema());
       if (defect.isPresent()) {
@@ -60,7 +60,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A topic that is mirrored from another Kafka cluster can have a new name, and the database then has the checkpoint under the old name.
+      // A partition without a row is not behind if its topic was mirrored from another Kafka cluster under a new name, and the database has reached the checkpoint under the old name.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null

@@ -61,9 +61,9 @@ final class ConsumerDatabase {
     BOOKKEEPING,
     /** Bookkeeping in a tenant's database, which the application's {@code MessageContext} has selected. That database may have been removed. */
     TENANT_BOOKKEEPING,
-    /** It calls the handler. After a deadlock or serialization failure, it is retried unchanged. */
+    /** The transaction calls the handler. After a deadlock or serialization failure, it is retried unchanged. */
     HANDLER,
-    /** It calls the handler for several records. After a deadlock or serialization failure, each record gets its own transaction. */
+    /** The transaction calls the handler for several records. After a deadlock or serialization failure, each record gets its own transaction. */
     DIVISIBLE_HANDLER
   }
 
@@ -91,9 +91,9 @@ final class ConsumerDatabase {
    * Commits work that calls the handler.
    *
    * @throws HandlerFailure if the handler or the commit failed, and the failure is not transient
-   * @throws InboxConsumerException if anything else failed in that way
-   * @throws Regroup.Conflicted if divisible work has met a conflict
-   * @throws Stopped if it failed after a request to stop, which may have cancelled it
+   * @throws InboxConsumerException if anything else failed, and the failure is not transient
+   * @throws Regroup.Conflicted if the purpose is {@link Purpose#DIVISIBLE_HANDLER}, and the transaction had a deadlock or serialization failure
+   * @throws Stopped if the transaction failed after a request to stop. That request may have caused the failure by cancelling a statement
    */
   <T> T withHandler(TransactionRunner.Work<T> work, Purpose purpose) throws HandlerFailure {
     return retrying(work, purpose);
@@ -126,7 +126,7 @@ final class ConsumerDatabase {
     return query(work, Purpose.BOOKKEEPING);
   }
 
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // The try block does not use the scope variable, which exists only to be closed.
   private <T> T query(Query<T> work, Purpose purpose) {
     try (Scope includingCommit = JavaAgent.untraced()) {
       return retrying(connection -> work.on(tables.on(connection)), purpose);
@@ -168,7 +168,7 @@ final class ConsumerDatabase {
               Level.INFO,
               "A transaction failed while the inbox consumer was stopping: {0}",
               Failures.describe(reason));
-          Thread.interrupted(); // the interrupt was for the handler; the cleanup must run
+          Thread.interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler, and must not prevent the cleanup that follows.
           throw new Stopped();
         }
         counts = counts.plus(failure);
@@ -190,16 +190,14 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Whether the context has selected a database that no longer exists. A pool reports such a
-   * database like one that is down.
+   * Whether the application's {@code MessageContext} has selected a database that no longer exists. This needs its own check, because a connection pool reports such a database in the same way as an outage, which would be retried forever.
    */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);
   }
 
   /**
-   * Runs the work in one transaction. It throws what the work threw, even if the runner has
-   * wrapped, replaced or swallowed that.
+   * Runs the work in one transaction. It throws what the work threw, even if the {@link TransactionRunner} has wrapped, replaced or swallowed that exception.
    */
   private <T> T once(TransactionRunner.Work<T> work, boolean callsHandler) throws Exception {
     workFailure = null;
@@ -219,7 +217,7 @@ final class ConsumerDatabase {
       }
       throw e;
     } finally {
-      inUse = null; // not earlier, because the commit may block too
+      inUse = null; // Keep the connection available to cancel() and abort() until here, because the commit may block too.
     }
   }
 
@@ -239,7 +237,7 @@ final class ConsumerDatabase {
       workFailure = e;
       throw e;
     } finally {
-      resumeTracing(); // the application's callbacks run at the commit
+      resumeTracing(); // Resume tracing before the commit, because the application's callbacks run during the commit.
     }
   }
 
@@ -310,7 +308,7 @@ final class ConsumerDatabase {
   }
 
   private static InboxConsumerException fatal(Exception failure) {
-    if (failure.getClass() == OutboxException.class) { // an InboxDefect, with its own hint
+    if (failure.getClass() == OutboxException.class) { // This exception reports a defect of the inbox table, and its message already has a hint.
       return new InboxConsumerException(
           "The inbox consumer cannot continue. " + failure.getMessage(), failure);
     }

@@ -54,7 +54,7 @@ record Effects(Settings settings, Settings.Handler handler) {
       settings.inbox().applyAll(connection, ids, handling);
       return handled.size();
     } catch (SQLException | AbortedTransactionException | EndedTransactionException e) {
-      if (!handled.isEmpty()) { // the handler may have swallowed an error or lost the connection
+      if (!handled.isEmpty()) { // The handler has run, so this counts as its failure: it may have swallowed an SQL error or lost the connection.
         throw new HandlerFailure(e, connection);
       }
       throw e;
@@ -94,7 +94,7 @@ record Effects(Settings settings, Settings.Handler handler) {
     return fresh;
   }
 
-  /** The first record of each ID. */
+  /** Returns the first record that has each of the given IDs, so that a message that occurs twice in the list is handled once. */
   private static List<Received.WithMessage> withIds(
       List<Received.WithMessage> records, List<UUID> ids) {
     Set<UUID> left = new HashSet<>(ids);

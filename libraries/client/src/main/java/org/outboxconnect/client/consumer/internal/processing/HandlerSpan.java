@@ -13,7 +13,7 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
  * Describes the CONSUMER span in which the handler gets one message, independently of the tracer that creates the span.
  *
  * @param attributes the span's attributes, each a string or a long
- * @param continuesTrace false if it only links to the writer's trace
+ * @param continuesTrace true if the span continues the writer's trace, and false if it only links to that trace
  */
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
@@ -24,7 +24,7 @@ public record HandlerSpan(String name, Map<String, Object> attributes, boolean c
 
   static HandlerSpan of(Received.WithMessage record) {
     InboxMessage message = record.message();
-    // A UUIDv7 holds the time of the write; the record's timestamp is that of the relay.
+    // Take the time at which the event was written from its ID, if that is a UUIDv7. The record's timestamp is only the fallback, because it is set by the relay.
     UUID id = message.id();
     long written =
         id.version() == 7 ? id.getMostSignificantBits() >>> 16 : record.raw().timestamp();
@@ -40,7 +40,7 @@ public record HandlerSpan(String name, Map<String, Object> attributes, boolean c
         System.currentTimeMillis() - written < MAX_TRACE_AGE.toMillis());
   }
 
-  /** Wraps a handler so that each message is handled in such a span of the Java agent. */
+  /** Wraps a handler so that each message is handled in a CONSUMER span that OpenTelemetry's Java agent creates. */
   public static Settings.Handler around(MessageHandler handler, AgentSpans agent) {
     return (connection, records) -> {
       for (Received.WithMessage record : records) {

@@ -38,7 +38,7 @@ final class HandlerTransactions {
   /** The records that the handler was given in the last transaction. */
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
-  /** The records of a batch whose transaction a statement of the handler has committed halfway. An entry stays until its record is run alone, and that run then throws the stored failure instead of calling the handler again. */
+  /** The failures of records whose shared transaction was committed halfway by an SQL statement of the handler, by inbox ID. An entry stays until its record is run alone, and that run then throws the stored failure instead of calling the handler again. */
   private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
 
   /** The statements of a transaction, which may run several times. */
@@ -87,7 +87,7 @@ final class HandlerTransactions {
         unusable = e.getCause();
       }
     }
-    isRecorded(List.of(UUID.randomUUID())); // throws if the consumer's own inbox is unusable too
+    isRecorded(List.of(UUID.randomUUID())); // The database that the context selected is unusable. Test the consumer's own inbox with a random ID. If that is unusable too, this call throws and stops the consumer.
     LOG.log(
         Level.WARNING,
         "{0} cannot use the database that its context has selected: {1}. [Hint: check that the tenant exists, and that its database has an inbox with the privileges in docs/guides/consuming.md]",

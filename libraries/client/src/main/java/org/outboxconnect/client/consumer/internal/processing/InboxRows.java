@@ -34,7 +34,7 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
    *
    * @throws Restored if a row is missing, or its database cannot be used. The record then runs again. If the failure persists, it counts as a failed attempt of that record
    */
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // The try block does not use the scope variable, which exists only to be closed.
   void requireInContexts(List<Pending> records) {
     for (Pending record : records) {
       try (ContextScope scope = ContextScope.open(settings, List.of(record.readable()))) {

@@ -31,23 +31,23 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  *       inbox_progress}. Only one turn runs at a time.
  * </ul>
  *
- * @param <R> the records, which it does not look into
+ * @param <R> the type of the records, whose content the scheduler never inspects
  */
 final class KeyScheduler<R> {
 
-  /** A partition with this many ready records for each thread needs no more for now. */
+  /** A partition is not read further while it has this many ready records for each thread. A record is ready if it could run ahead at once. */
   private static final int READY_PER_THREAD = 4;
 
   /** The fraction of its share of the {@link Limit} that a partition may use even if the other partitions have used up that limit. */
   private static final double RESERVE = 0.1;
 
-  /** How much a consumer reads ahead. Each assigned partition gets an equal share. */
+  /** How many records and bytes a consumer may hold in memory. Each assigned partition gets an equal share. */
   record Limit(int records, long bytes) {}
 
   /**
    * A record that was polled.
    *
-   * @param needsTurn whether it is unreadable or a dead letter, or its key has a dead letter
+   * @param needsTurn whether the record may run only in its turn, and not ahead. That is so if it is unreadable or already a dead letter, or if its key has a dead letter
    */
   record Arrival<R>(long offset, @Nullable String key, long bytes, boolean needsTurn, R record) {}
 
@@ -56,7 +56,7 @@ final class KeyScheduler<R> {
     /** A record that has failed ahead runs ahead again. */
     RETRY_AHEAD,
     TURN,
-    /** The turn of a record that was in flight during a crash. Nothing runs beside it. */
+    /** The turn of a record that may have been running when a process crashed. No other record runs at the same time, so that another crash can be attributed to this record. */
     TURN_ALONE;
 
     boolean isAhead() {
@@ -64,7 +64,7 @@ final class KeyScheduler<R> {
     }
   }
 
-  /** How a record has finished that ran ahead. */
+  /** The result of a record that ran ahead and has finished. */
   enum Outcome {
     APPLIED,
     DUPLICATE,
@@ -88,8 +88,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Finished records that {@code inbox_progress} may pass, if the database still has the checkpoint
-   * and the inbox rows of {@code rows}.
+   * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may pass by advancing to the offset {@code end}. It may do so only if it is still at or beyond {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
    */
   record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
 
@@ -103,8 +102,8 @@ final class KeyScheduler<R> {
    *
    * @param committable the offset that may be committed
    * @param position the next offset to read
-   * @param interruptedTo the end of the offsets that were in flight during a crash, or 0
-   * @param countedTo the offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too; or 0
+   * @param interruptedTo the end of the range of offsets that were being processed during a crash, or 0 if there is no such range
+   * @param countedTo the offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too. It is 0 if no record needs that
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -141,7 +140,7 @@ final class KeyScheduler<R> {
     this.limit = limit;
   }
 
-  /** Begins a partition at an offset, after the database has confirmed its checkpoint. */
+  /** Opens a partition at an offset, so that its records can be added. The caller has already checked that {@code inbox_progress} is at or beyond {@code checkpoint}. */
   void open(TopicPartition partition, long position, long checkpoint, Range interrupted) {
     windows.put(partition, new PartitionWindow<>(partition, position, checkpoint, interrupted));
   }
@@ -160,7 +159,7 @@ final class KeyScheduler<R> {
     windows.keySet().removeAll(partitions);
   }
 
-  /** Like {@link #close}, and lets the partitions run again if they return. */
+  /** Like {@link #close}, but also undoes {@link #drain}, so that the partitions can run if they are assigned again. */
   void revoke(Collection<TopicPartition> partitions) {
     close(partitions);
     draining.removeAll(partitions);
@@ -183,8 +182,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether a partition should be read. It stays paused until a tenth of its share is free, because
-   * each poll that does not fit has to be fetched again.
+   * Whether a partition should be read. It stays paused until a tenth of its share of the {@link Limit} is free, because polled records that do not fit into the share have to be fetched again.
    */
   boolean wantsRecords(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
@@ -256,7 +254,7 @@ final class KeyScheduler<R> {
       }
       boolean isAlone = window.wasInterrupted(lowest);
       if (isAlone && running > 0) {
-        return Optional.empty(); // starting others would make it wait for ever
+        return Optional.empty(); // This record must run alone, so start nothing until the running records have ended. If others kept starting, it would wait forever.
       }
       isTurnTaken = true;
       isTurnAlone = isAlone;
@@ -304,7 +302,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Takes the turn for a redrive, if it is free. While the redrive has the turn, no record can become a dead letter. Without this rule, a busy key would get new dead letters as fast as the redrive applies the old ones.
+   * Starts a redrive if no turn is running and a thread is free. The redrive takes the place of the one turn that may run at a time. While the redrive has the turn, no record can become a dead letter. Without this rule, a busy key would get new dead letters as fast as the redrive applies the old ones.
    */
   boolean startRedrive() {
     if (isTurnTaken || running >= threads) {
@@ -412,7 +410,7 @@ final class KeyScheduler<R> {
     pass.window.pass(pass.count);
   }
 
-  /** Whether a partition can only continue after a pass. */
+  /** Whether some partition cannot continue until {@code inbox_progress} has passed its finished records. */
   boolean waitsForPass() {
     return windows.values().stream().anyMatch(PartitionWindow::waitsForPass);
   }

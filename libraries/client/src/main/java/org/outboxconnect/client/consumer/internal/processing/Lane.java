@@ -48,7 +48,7 @@ final class Lane {
   /**
    * Applies a record while earlier ones of its partition may be unfinished.
    *
-   * @throws Restored if the database has lost an earlier record of its key, or the checkpoint
+   * @throws Restored if the inbox has lost the row of a predecessor, or {@code inbox_progress} is below the checkpoint
    */
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
@@ -125,7 +125,7 @@ final class Lane {
    * Applies or dead-letters a partition's lowest record, and advances {@code inbox_progress}.
    * Returns whether the record is a dead letter.
    *
-   * @throws Pauses.Postponed if it has to wait for a dependency or for its next attempt
+   * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next attempt
    */
   boolean runTurn(Task<Pending> task) {
     stop.check();
@@ -135,7 +135,7 @@ final class Lane {
     ParkedRecords parked =
         database.query(
             tables -> tables.parked().find(List.of(record), Map.of(task.partition(), range)));
-    // A row in inbox_parked does not prove that the topic has the record.
+    // If the record already is a dead letter, send it again. Its row in inbox_parked does not prove that the dead-letter topic has the record.
     topic.send(parked.redelivered(), stop);
     HandlerFailure earlier = pending.failure;
     pending.failure = null;

@@ -43,7 +43,7 @@ final class Lanes {
   private final RequestedRetries retries;
   private final FailuresAhead failuresAhead;
 
-  /** The partitions whose dead letters are redriven as soon as the turn is free. */
+  /** The partitions whose dead letters are redriven as soon as no turn is running. */
   private Set<TopicPartition> toRedrive = Set.of();
 
   private boolean isRestored;
@@ -84,7 +84,7 @@ final class Lanes {
     dispatch();
   }
 
-  /** Redrives the requested dead letters of these partitions, unless that has just been done. */
+  /** Redrives those dead letters of these partitions for which a retry has been requested. Does nothing if a redrive is running, or has run a moment ago. */
   synchronized void redriveIfDue(Set<TopicPartition> partitions) {
     if (retries.isDue() && !busy.containsKey(redriveLane)) {
       toRedrive = partitions;
@@ -109,7 +109,7 @@ final class Lanes {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
       }
     } catch (InterruptedException e) {
-      // A shutdown interrupts the handlers too. The caller reports what has finished until now.
+      // Stop waiting. The interrupt comes from a shutdown, which interrupts the handlers too. The caller reports the records that have finished so far.
     }
   }
 
@@ -124,7 +124,7 @@ final class Lanes {
         .toList();
   }
 
-  /** Whether a task has found that the database has lost transactions. Nothing starts meanwhile. */
+  /** Whether a task has found that the database has lost transactions. No task starts while this is true. */
   synchronized boolean isRestored() {
     return isRestored;
   }
@@ -165,7 +165,7 @@ final class Lanes {
     }
   }
 
-  /** The work of a task. It returns what has to be told to the scheduler, under the lock. */
+  /** The work of a task. It returns an action that reports the result to the scheduler. That action is run later, under this object's lock. */
   @FunctionalInterface
   private interface Work {
     Runnable run();
@@ -192,7 +192,7 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      isRestored |= !lane.stop.isRequested(); // after a stop, the partition is reread anyway
+      isRestored |= !lane.stop.isRequested(); // Ignore the restore if the lane was asked to stop, because its partition is then read again anyway.
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
     }

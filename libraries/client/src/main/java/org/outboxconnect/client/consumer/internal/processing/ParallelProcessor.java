@@ -94,7 +94,7 @@ final class ParallelProcessor implements Processor {
   /**
    * Advances {@code inbox_progress} over finished records, and returns whether there were any.
    *
-   * @throws Restored if the database has lost one of them, or a checkpoint
+   * @throws Restored if the inbox has lost the row of one of those records, or {@code inbox_progress} is below a checkpoint
    */
   private boolean pass(List<Pass<Pending>> passes) {
     if (passes.isEmpty()) {
@@ -167,7 +167,7 @@ final class ParallelProcessor implements Processor {
     }
   }
 
-  /** Starts over if the consumer has gone back, as it does when a broker has truncated its log. */
+  /** Throws {@link Restored} if the poll begins before the next expected offset, as happens when a broker has truncated its log. All records in the scheduler are then dropped and read again. */
   private static void requireContinuous(@Nullable Standing standing, Range polled) {
     if (standing != null && polled.first() < standing.position()) {
       throw new Restored();
@@ -179,7 +179,7 @@ final class ParallelProcessor implements Processor {
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // A crash is detected by an overlap between these ranges and the stored in-flight marks. An open partition gets an empty range, because this run wrote its mark, which therefore says nothing about a crash. The range of a new partition is extended by the read-ahead limit. Its mark can begin far beyond the committed offset, because offsets are committed only after inbox_progress has advanced.
+    // A crash is detected by an overlap between these ranges and the stored in-flight marks. An open partition gets an empty range, because this run wrote its mark, which therefore says nothing about a crash. The range of a partition that is not open yet is extended by the read-ahead limit, so that it reaches the stored mark. That mark can begin far beyond the committed offset, because offsets are committed only after inbox_progress has advanced.
     ranges.replaceAll(
         (partition, range) ->
             open.containsKey(partition) || range.first() == range.end()
@@ -288,7 +288,7 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {
-    lanes.stop(partitions); // the previous batch can have started a redrive
+    lanes.stop(partitions); // Stop the tasks again, because the previous batch can have started a redrive since drain() was called.
     lanes.awaitIdle(partitions, deadline);
     try {
       pass(

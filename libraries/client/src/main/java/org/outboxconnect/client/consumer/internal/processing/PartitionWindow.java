@@ -22,16 +22,16 @@ import org.outboxconnect.client.consumer.internal.Range;
  * The records of one partition that have been read, and that {@code inbox_progress} has not passed
  * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. The table has <em>passed</em> a record when its offset for the partition is beyond that record. A record runs either <em>ahead</em>, while earlier records of the partition may be unfinished, or in its <em>turn</em>, when the table has passed all of them. Not thread-safe.
  *
- * @param <R> the records, which it does not look into
+ * @param <R> the type of the records, whose content this class never inspects
  */
 final class PartitionWindow<R> {
 
   static final Range NO_INTERRUPTION = new Range(0, 0);
 
   private enum State {
-    /** It may run as soon as the earlier records of its key have finished. */
+    /** The record may run ahead as soon as the earlier records of its key have finished. */
     QUEUED,
-    /** It waits for its turn as the partition's lowest record, or for a retry before that. */
+    /** The record waits for its turn. If it has failed while running ahead, it may also be retried ahead before its turn comes. */
     NEEDS_TURN,
     RUNNING,
     FINISHED
@@ -63,9 +63,7 @@ final class PartitionWindow<R> {
     final Deque<Entry<R>> unfinished = new ArrayDeque<>();
 
     /**
-     * The finished records whose inbox rows prove that no restore has undone the key's history in
-     * this window: the last one that was applied, and the duplicates after it. A duplicate proves
-     * nothing about earlier records, because its row can be older than theirs.
+     * The key's last applied record in this window, and the duplicates after it. If the inbox still has their rows, no restore of the database has undone the key's earlier records. A duplicate alone proves nothing about earlier records, because its row can be older than theirs.
      */
     final Deque<R> predecessors = new ArrayDeque<>();
   }
@@ -89,13 +87,13 @@ final class PartitionWindow<R> {
       new TreeSet<>(
           Comparator.<Entry<R>>comparingLong(e -> e.retryAt).thenComparingLong(e -> e.offset));
 
-  /** The records without a key share the key null. */
+  /** The state of each key. All records without a key share the map key null. */
   private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
 
-  /** The keys that got a dead letter which the current lookup in the database can have missed. */
+  /** The keys that have got a dead letter since {@link #beginLookup}. The database query for the dead letters of newly polled records can have missed those. */
   private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
 
-  /** The offsets that were in flight during a crash. */
+  /** The offsets of the <em>interrupted</em> records, which may have been running when a process crashed. */
   private Range interrupted;
 
   private long checkpoint;
@@ -137,7 +135,7 @@ final class PartitionWindow<R> {
     return ready.size();
   }
 
-  /** The end of the offsets that were in flight during a crash, or 0. */
+  /** The end of the range of interrupted offsets, or 0 if there is no such range. */
   long interruptedTo() {
     return interrupted.end();
   }
@@ -157,8 +155,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * The offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too; or 0. That covers
-   * the interrupted records, and a record between two attempts.
+   * The offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too. This applies to the interrupted records, and to a record that is waiting for its next attempt. Returns 0 if there is no such record.
    */
   long countedTo() {
     Entry<R> lowest = rest.peekFirst();
@@ -259,7 +256,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Notes that a turn has settled the lowest record, and has advanced {@code inbox_progress}.
+   * Notes that a turn has applied or dead-lettered the lowest record, and has advanced {@code inbox_progress}.
    *
    * @param holdsKey whether it is a dead letter for which the later records of its key wait
    */
@@ -301,7 +298,7 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      interrupted = NO_INTERRUPTION; // the last interrupted record failed without a crash
+      interrupted = NO_INTERRUPTION; // The last interrupted record has run and failed without a crash, so records need not run alone any more.
     }
   }
 

@@ -17,9 +17,9 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 interface Processor {
 
   /**
-   * Processes the batch, and reports the progress in it.
+   * Processes the batch's records, and writes the progress of each partition into the batch.
    *
-   * @throws Stopped on request, or if the database has lost transactions
+   * @throws Stopped after a request to stop, or if the database has lost transactions
    * @throws InboxConsumerException if the consumer cannot continue
    */
   void process(Batch batch);
@@ -27,7 +27,7 @@ interface Processor {
   /** How long a partition has to stay paused; zero if it may be read. */
   Duration pauseOf(TopicPartition partition);
 
-  /** Whether it needs another batch, even one without records, to report progress or a failure. */
+  /** Whether the processor needs another batch, even one without records, to report progress or a failure. */
   default boolean wantsBatch() {
     return false;
   }
@@ -46,7 +46,7 @@ interface Processor {
   }
 
   /**
-   * Waits for the running records of drained partitions, and reports their final progress.
+   * Waits for the records that are still running in partitions that were passed to {@link #drain}, and writes the final progress of those partitions into the batch.
    *
    * @param deadline when to stop waiting, by {@link System#nanoTime}
    */

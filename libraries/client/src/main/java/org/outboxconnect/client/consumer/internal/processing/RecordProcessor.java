@@ -23,7 +23,7 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
-/** Carries out the decisions of {@link RetryPolicy}. Not thread-safe. */
+/** Applies, retries or dead-letters single records, as {@link RetryPolicy} decides. Not thread-safe. */
 final class RecordProcessor {
 
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
@@ -71,8 +71,8 @@ final class RecordProcessor {
    *
    * @param earlier the failure of a first attempt that has already run, but has not been counted yet; null if there is none
    * @param first how the first attempt is counted; retries are always counted before they run
-   * @param finish runs in the transaction that settles the record
-   * @throws Pauses.Postponed if it has to wait for a dependency or for its next attempt
+   * @param finish statements to run in the transaction that applies, dead-letters or skips the record
+   * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next attempt
    */
   void process(
       Received record,
@@ -162,7 +162,7 @@ final class RecordProcessor {
     RetryState stored = database.query(tables -> tables.attempts().start(record, crashes));
     try {
       if (policy.decide(record, parked, stored) instanceof RetryPolicy.Reject reject) {
-        parked.add(record); // earlier processes have used up its attempts
+        parked.add(record); // Dead-letter the record without calling the handler, because earlier processes have used up its attempts.
         deadLetter(List.of(reject.letter()), null, finish);
       } else {
         applyOrPostpone(

@@ -52,9 +52,7 @@ final class RecordTransactions {
       boolean isInOwnDatabase) {}
 
   /**
-   * Applies all of the records or none, in one transaction with {@code finish}. If a context has
-   * selected another database, {@code finish} follows separately; that database's inbox then
-   * recognizes the record after a crash between the two.
+   * Applies all of the records or none, in one transaction with {@code finish}. If the application's {@code MessageContext} has selected a tenant's database, {@code finish} runs afterwards, in a second transaction in the consumer's own database. After a crash between the two transactions, the tenant's inbox recognizes the redelivered record as a duplicate.
    */
   Applied apply(List<Received.WithMessage> records, Guard guard, ConsumerDatabase.Write finish)
       throws HandlerFailure {

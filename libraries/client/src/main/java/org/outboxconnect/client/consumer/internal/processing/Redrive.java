@@ -25,7 +25,7 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterReader;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
-/** One redrive by the application, or one round of {@link RequestedRetries}. */
+/** Reads the dead-letter topic, and calls the handler again for the records that still have a row in {@code inbox_parked}. An instance performs one such redrive, either for the application or for {@link RequestedRetries}. */
 public final class Redrive {
 
   private static final Logger LOG = System.getLogger(Redrive.class.getName());
@@ -102,7 +102,7 @@ public final class Redrive {
     } catch (HandlerFailure failure) {
       if (failure.reason() instanceof InterruptedException
           || Thread.currentThread().isInterrupted()) {
-        Thread.currentThread().interrupt(); // it is meant for the redrive, not for the record
+        Thread.currentThread().interrupt(); // An interrupt ends the whole redrive, and does not count as a failure of this record.
         throw new Stopped();
       }
       countFailure(record, failure);
@@ -132,7 +132,7 @@ public final class Redrive {
               }
               return result;
             });
-    if (settings.context() != null) { // the handler may have run in a tenant's database
+    if (settings.context() != null) { // Delete the row in a separate transaction, because the application's MessageContext may have directed the handler's transaction to a tenant's database.
       database.execute(tables -> deleteRow(tables, record));
     }
     rejected.forEach(unhandled::report);
@@ -164,7 +164,7 @@ public final class Redrive {
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
     int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
-    // The handler may have set synchronous_commit off.
+    // Make the commit durable again, because the handler may have set synchronous_commit off.
     Backend.of(connection).requireDurableCommit();
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }

@@ -37,7 +37,7 @@ final class RequestedRetries {
     return System.nanoTime() - dueAt >= 0;
   }
 
-  /** Serves the requests for these partitions. */
+  /** Redrives those dead letters of these partitions whose retry has been requested, or is due on the schedule. */
   void run(Set<TopicPartition> partitions) {
     stop.check();
     Duration interval = settings.failures().redriveInterval();
@@ -73,7 +73,7 @@ final class RequestedRetries {
       LOG.log(
           Level.INFO, "Inbox consumer [{0}] retried dead letters: {1}", settings.name(), result);
     } catch (Stopped stopped) {
-      Thread.interrupted(); // the interrupt was for the handler
+      Thread.interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler, and must not prevent the cleanup below.
       database.execute(tables -> tables.retries().postpone(partitions));
       throw stopped;
     } finally {

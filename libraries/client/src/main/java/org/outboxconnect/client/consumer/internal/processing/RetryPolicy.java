@@ -47,8 +47,7 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * The attempts that a record is charged for having been the only one in flight during a crash.
-   * That never uses up its last attempt, because the process may have been killed from outside.
+   * Returns how many attempts to count for a record that was the only one being processed during a crash. This is 1, or 0 if only one attempt is allowed. The crash alone must not use up all attempts, because the process may have been killed from outside.
    */
   int attemptsForCrash() {
     return Math.min(1, maxAttempts - 1);
@@ -61,7 +60,7 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
    */
   static boolean isTransient(Exception failure, FailureCounts counts) {
     if (failure.getCause() instanceof HandlerClock.HandlerTimeoutException) {
-      return false; // the consumer itself may have broken the connection
+      return false; // A timeout of the handler is never transient, even if the connection is broken, because the consumer itself may have aborted that connection.
     }
     if (isBreak(failure)) {
       return counts.breaks() <= MAX_BREAKS;

@@ -56,7 +56,7 @@ public final class Tracing {
    * Wraps the handler in spans. It looks for a tracer once per transaction, and calls {@code
    * otherwise} if there is none.
    */
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // The try block does not use the scope variable, which exists only to be closed.
   public Settings.Handler wrap(MessageHandler handler, Settings.Handler otherwise) {
     return (connection, records) -> {
       TracerProvider provider = source.get().getTracerProvider();
@@ -110,7 +110,7 @@ public final class Tracing {
 
   private static final class Headers implements TextMapGetter<InboxMessage> {
     @Override
-    @SuppressWarnings("deprecation") // older versions of the API call it
+    @SuppressWarnings("deprecation") // This method is deprecated, but older versions of OpenTelemetry's API call it.
     public Iterable<String> keys(InboxMessage message) {
       return message.headers().keySet();
     }

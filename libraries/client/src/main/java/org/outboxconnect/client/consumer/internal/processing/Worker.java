@@ -73,13 +73,13 @@ public final class Worker implements AutoCloseable {
     if (!processor.drain(leaving)) {
       return Optional.empty();
     }
-    stop.request(); // so that no transaction is retried
+    stop.request(); // Request a stop, so that the current batch does not retry a failed transaction.
     Batch last = Batch.empty();
     executor.execute(() -> run(last, () -> processor.handOver(last, leaving, deadline)));
     return Optional.of(last);
   }
 
-  /** The partitions whose records of earlier batches are still running, even if they were lost. */
+  /** The partitions whose records of earlier batches are still running. This includes partitions that the consumer has lost in a rebalance. */
   public Set<TopicPartition> busyPartitions() {
     return processor.busyPartitions();
   }
@@ -89,7 +89,7 @@ public final class Worker implements AutoCloseable {
     try {
       work.run();
     } catch (Stopped e) {
-      // The batch knows what is finished; the rest is polled again.
+      // This is not a failure. The batch has recorded which records are finished, and the others are polled again.
     } catch (Throwable failure) {
       reason = failure;
     } finally {
@@ -159,7 +159,7 @@ public final class Worker implements AutoCloseable {
     return processor.patience();
   }
 
-  /** Supplies the end of a partition's log, so that {@link Outages} knows which records were delayed while the handler waited for a dependency. */
+  /** Supplies the end of a partition's log, so that {@link Outages} knows which records were delayed while the handler waited for a dependency, that is, a service that was down. */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
     shared.outages().noteLogEnd(partition, end);
   }

@@ -23,7 +23,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.InterruptException;
 
-/** Reads the settings and offsets that pruning depends on. Not thread-safe. */
+/** Reads from Kafka the settings and offsets that decide whether old inbox rows can be pruned safely. Not thread-safe. */
 final class KafkaFacts {
 
   private static final String CHECK_INTERVAL = "log.retention.check.interval.ms";
@@ -111,7 +111,7 @@ final class KafkaFacts {
     return committed;
   }
 
-  /** The settings of any one broker; empty if access is denied, as with some providers. */
+  /** The settings of any one broker; empty if access is denied, as it is by some providers of managed Kafka. */
   private Map<String, String> brokerSettings() {
     String any = answer(admin.describeCluster().nodes()).iterator().next().idString();
     try {
@@ -125,7 +125,7 @@ final class KafkaFacts {
     ConfigResource resource = new ConfigResource(type, name);
     Config config = of(resource, answer(admin.describeConfigs(List.of(resource)).all()));
     return config.entries().stream()
-        .filter(entry -> entry.value() != null) // secrets have no value
+        .filter(entry -> entry.value() != null) // Kafka returns null as the value of a secret setting.
         .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
   }
 

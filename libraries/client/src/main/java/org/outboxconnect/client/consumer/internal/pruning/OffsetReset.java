@@ -33,7 +33,7 @@ public record OffsetReset(boolean everything, Duration reach) {
         return new OffsetReset(false, Duration.parse(lower.substring(BY_DURATION.length())));
       }
     } catch (DateTimeParseException noDuration) {
-      // reported below
+      // The exception below reports the invalid value.
     }
     throw new IllegalArgumentException(
         "auto.offset.reset is [%s]: expected earliest, latest, none or by_duration:<ISO-8601>, for example by_duration:P7D"

@@ -43,7 +43,7 @@ final class Redelivery {
   }
 
   /**
-   * Checks the group's offsets, on which everything depends when records outlive their inbox rows.
+   * Checks the group's offsets. If records stay in the topic for longer than their inbox rows are kept, only the offsets prevent a pruned message from being redelivered.
    */
   private void checkOffsets() {
     Optional<Duration> ahead = topic.settings().ahead();

@@ -14,7 +14,7 @@ public interface AttemptTable {
   /**
    * Counts an attempt before it runs, so that a crash counts too. Returns the state before it.
    *
-   * @param crashes the earlier attempts to assume if the record has no row
+   * @param crashes the number of earlier attempts that ended in a crash without being counted. It is used only if the record has no row yet
    */
   RetryState start(Received record, int crashes) throws SQLException;
 

@@ -24,7 +24,7 @@ public final class ConsumerTables {
       ParkedTable parked,
       RetryRequests retries) {}
 
-  /** Creates the tables for one run. */
+  /** Creates the accessor for one run of a consumer or redrive, with a random number that identifies the run. It creates nothing in the database. */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
     rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());
   }

@@ -30,7 +30,7 @@ public abstract class ParkedTable {
   }
 
   /**
-   * A row of the table. The reason is null if the row was read only as the first one of its key.
+   * A row of the table. The reason is null if the row was read only to find the first dead letter of its key. Only the position and the key of such a row are set.
    */
   record Row(
       RecordPosition position,
@@ -50,8 +50,7 @@ public abstract class ParkedTable {
   abstract void move(RecordPosition stale) throws SQLException;
 
   /**
-   * Returns the dead letters among these records and their keys. Rows of other messages at the same
-   * offsets are moved, so that they no longer conflict.
+   * Finds out which of these records are already dead letters, and which of their keys have a dead letter. A row that has the offset of one of the records, but belongs to another message, was left by a deleted topic. It is moved out of the way with {@link #move}.
    */
   public ParkedRecords find(List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
@@ -69,7 +68,7 @@ public abstract class ParkedTable {
                 || Objects.equals(record.formerMessageId(), row.messageId))) {
           DeadLetterReason reason = DeadLetterReason.valueOf(row.reason.toUpperCase(Locale.ROOT));
           parked.addRedelivered(
-              // Without an ID, the row may belong to another record.
+              // An unreadable record has no ID to match, so the row may belong to another record. Take the reason from the record instead of the row.
               record instanceof Received.Unreadable
                   ? DeadLetter.untried(record)
                   : new DeadLetter(record, reason, row.error, row.attempts));
@@ -85,7 +84,7 @@ public abstract class ParkedTable {
     return find(records, ranges);
   }
 
-  /** Inserts the missing rows. */
+  /** Inserts a row for each dead letter that does not have one yet. */
   public abstract void insert(List<DeadLetter> letters) throws SQLException;
 
   /** Locks the record's row until the transaction ends, and returns the row's position. */

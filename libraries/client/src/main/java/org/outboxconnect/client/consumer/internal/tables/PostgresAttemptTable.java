@@ -47,7 +47,7 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
       UPDATE inbox_attempt SET attempts = attempts - 1, error = ?
       WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1""";
 
-  // Deletes the record's row, and the rows of other messages that once had this offset.
+  // Deletes the record's row, and the rows of other messages that had this offset before the topic was recreated.
   private static final String DELETE =
       """
       DELETE FROM inbox_attempt

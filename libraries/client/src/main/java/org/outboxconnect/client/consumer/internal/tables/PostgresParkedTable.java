@@ -50,8 +50,7 @@ final class PostgresParkedTable extends ParkedTable {
       """;
 
   /**
-   * Finds the first row of each key, and all rows in the batch's ranges. OFFSET forces a primary
-   * key lookup per range; a join would read whole partitions.
+   * Finds the first row of each key, and all rows in the batch's ranges. {@code OFFSET 0} forces a primary key lookup for each range. Without it, the planner would turn the subquery into a join, which would read all rows of each Kafka partition.
    */
   private static final String FIND =
       WITH_FIRSTS
@@ -102,8 +101,7 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.FIRST_GENERATION, MovedOffsets.GENERATION);
 
   /**
-   * Finds out whether a key has an earlier row. It also searches other partitions, because a key
-   * can be in two after partitions were added to the topic.
+   * Finds out whether a key has an earlier row. It also searches other partitions, because a key can have rows in two partitions after partitions were added to the topic.
    */
   private static final String EARLIER =
       WITH_FIRSTS

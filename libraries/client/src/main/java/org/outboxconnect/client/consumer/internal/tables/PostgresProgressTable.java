@@ -41,8 +41,7 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         EXISTS (SELECT FROM inbox_parked)
       FROM previous""";
 
-  // Advances the partitions. It always writes, so the commit flushes the WAL even if every record
-  // was a duplicate.
+  // Advances finished_to of each partition. The UPDATE always writes a row, so the commit waits for a WAL flush even if every record was a duplicate.
   private static final String FINISH =
       """
       UPDATE inbox_progress AS known

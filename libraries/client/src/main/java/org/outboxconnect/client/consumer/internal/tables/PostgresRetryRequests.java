@@ -29,7 +29,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
               .formatted(MovedOffsets.GENERATION);
 
   /**
-   * Requests the rows that wait behind a claimed row of their key. It takes only rows at higher offsets. If it took earlier rows too, and a key with more rows than one round can claim failed again, each round would request the rows of the other, without end.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are requested, because including earlier rows could cause an endless loop. If a key has more rows than one redrive can claim, and it keeps failing, each redrive would request again the rows that the previous one had tried.
    */
   private static final String REQUEST_WAITING =
       """
@@ -61,7 +61,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
     if (!sql.exists(HAS_COLUMN)) {
       return Set.of(); // version V5 of the inbox schema has no column retry
     }
-    finish(partitions); // releases the claims that a crash has left
+    finish(partitions); // Release the rows that a crashed process has left marked as running.
     if (all) {
       sql.update(REQUEST, own(partitions));
     }

@@ -19,8 +19,8 @@ public interface ProgressTable {
   /**
    * A partition's state before a batch.
    *
-   * @param unfinished from {@code finished_to} to {@code started_to}; 0 to 0 without a row
-   * @param run null if the partition has no row
+   * @param unfinished the offsets from {@code finished_to} to {@code started_to}; 0 to 0 if the partition has no row
+   * @param run identifies the run that wrote the row. Its second half is the {@link ProgressTable#fingerprint} of that batch's first message. Null if the partition has no row
    * @param interrupted whether a process crashed or failed with some of these records in flight
    * @param anyParked false if {@code inbox_parked} is empty, which saves looking up the keys
    */
@@ -58,13 +58,13 @@ public interface ProgressTable {
   /**
    * Marks the records as in flight, and returns the previous state of each partition.
    *
-   * @param ranges the offsets of the records; empty for an assigned partition without any
+   * @param ranges the offsets of the records; the range is empty for an assigned partition that has no records in this batch
    */
   List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
       throws SQLException;
 
   /**
-   * Advances the partitions in the transaction that settles their records, and makes it durable.
+   * Advances {@code finished_to} of the partitions, in the transaction that applies or dead-letters their records. It also makes the commit of that transaction durable.
    *
    * @throws Restored if a row is missing or below its checkpoint: the database has lost
    *     transactions since the batch began, and the next batch determines where to resume
@@ -78,7 +78,7 @@ public interface ProgressTable {
   /** Marks the records from {@code finished_to} up to these offsets as in flight in this run. */
   void mark(Map<TopicPartition, Long> ends) throws SQLException;
 
-  /** Whether a partition with this number has reached the checkpoint under another topic name. */
+  /** Whether a partition with this number has reached the checkpoint under another topic name. A topic can get a new name when it is mirrored to another Kafka cluster. */
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**

@@ -10,8 +10,7 @@ import org.outboxconnect.client.consumer.internal.Identity;
 public interface RetryRequests {
 
   /**
-   * The most records that one round claims. This bounds its memory, and how long it delays new
-   * records.
+   * The most records that one call of {@link #claim} returns. This limits the memory that their redrive needs, and how long it delays new records.
    */
   int MAX_CLAIMED = 10_000;
 
@@ -31,6 +30,6 @@ public interface RetryRequests {
   /** Ends the claim on the records that were not applied. */
   void finish(Collection<TopicPartition> partitions) throws SQLException;
 
-  /** Leaves the claimed records to the next round, or to the next owner of their partitions. */
+  /** Marks the claimed records as requested again, so that this consumer, or the next owner of their partitions, claims them later. */
   void postpone(Collection<TopicPartition> partitions) throws SQLException;
 }

@@ -86,7 +86,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
           "INSERT INTO %s (finished_to, started_to, run, fingerprint, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)"
               .formatted(table()),
           values)) {
-        // Another instance has inserted the row first, so the transaction runs again.
+        // Another instance of the consumer has inserted the row first. Report that as a conflict, so that the transaction is retried.
         throw new SQLException(
             "Another instance has the same partition", SqlFailure.CONFLICT.sqlState());
       }
@@ -111,7 +111,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // If nothing was updated, look for the row: a driver may not count one that already has these
+      // If nothing was updated, look for the row: a driver may not count a row that already has these
       // values.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"

@@ -21,7 +21,7 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   @Override
   public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
-    finish(partitions); // releases the claims that a crash has left
+    finish(partitions); // Release the rows that a crashed process has left marked as running.
     if (all) {
       // Omit unreadable records, which would fail again, and those that have crashed a process,
       // which could do so again.
@@ -38,7 +38,7 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   }
 
   /**
-   * Requests the rows that wait behind a claimed row of their key. It takes only rows at higher offsets. If it took earlier rows too, and a key with more rows than one round can claim failed again, each round would request the rows of the other, without end.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are requested, because including earlier rows could cause an endless loop. If a key has more rows than one redrive can claim, and it keeps failing, each redrive would request again the rows that the previous one had tried.
    */
   private void requestWaiting(Collection<TopicPartition> partitions) throws SQLException {
     for (List<Object> first :
@@ -93,7 +93,7 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
 
   @Override
   public void finish(Collection<TopicPartition> partitions) throws SQLException {
-    // Usually no row is running, and an UPDATE that finds none would take gap locks.
+    // Count first. Usually no row is marked as running, and an UPDATE that finds no row would make InnoDB lock gaps in the index.
     if (running(partitions) > 0) {
       change(partitions, "retry = 'running'", null);
     }
