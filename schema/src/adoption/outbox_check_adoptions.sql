@@ -1,5 +1,6 @@
--- Findings about the order of rows are left out. That order matters only for the rows that were waiting when outbox_adopt
--- ran, and those rows have been sent.
+-- Reports the problems of each adopted table, which is an application's own table whose inserts a trigger forwards to an
+-- outbox. Findings about the order of rows are left out. That order matters only for the backlog, which is the rows that
+-- were waiting to be sent when outbox_adopt ran, and those rows have been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -3,7 +3,8 @@
 -- inserts are not being forwarded, because the rows may then be unpublished.
 --
 -- outbox_adoption_rows lists the forwarded rows, and, with a NULL fingerprint, the inserts that were skipped because they
--- did not meet the adoption's condition. The entries of skipped inserts are deleted too: if only they remained,
+-- did not meet the adoption's condition for rows that are to be sent (the argument "waiting" of outbox_adopt). The function
+-- also deletes the entries of skipped inserts. If only those entries remained,
 -- outbox_adoption_fault would report that no recent insert has met the condition. The function also deletes the entries
 -- whose rows are gone, because TRUNCATE and dropping a partition do not fire the trigger that normally deletes them.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer

@@ -1,5 +1,6 @@
 -- Moves events from outbox_adoption_queue, where they wait until outbox_adopt has finished, to the outbox. It writes at
--- most 20 batches per call. A batch has 250 events, because an event can have 900 kB and the batch must fit into one array.
+-- most 20 batches per call. A batch has only 250 events, because each event can be as large as 900 kB, and the whole batch
+-- must fit into one array.
 -- An event that is being sent again is skipped if it is still in the outbox, because its ID would violate the primary key.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql

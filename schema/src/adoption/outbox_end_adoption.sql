@@ -71,9 +71,11 @@ $function$;
 COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
   'Undoes outbox_adopt in any state, and removes its triggers and functions. Queued events return to the previous relay if their rows still exist, and otherwise go to the outbox. For a table that the adoption did not write to, mark is a SET list for its forwarded rows, such as `state = ''sent''`.';
 
--- Returns the events that an adoption has not forwarded to the relay that published the table before outbox_adopt. Some of
--- their rows are already marked as published: the rows in outbox_adoption_held, and the rows that a trigger from before
--- schema version V13 has queued. The function removes that mark, so that the previous relay sends them.
+-- Hands the events that an adoption has not yet forwarded back to the previous relay, which published the table before
+-- outbox_adopt ran. If those events are still in the previous relay's slot, the function only deletes them from the queue.
+-- Some rows of those events are already marked as published: the rows that the trigger has set aside in
+-- outbox_adoption_held, and the rows that a trigger from before schema version V13 has queued. The function removes that
+-- mark, so that the previous relay sends them.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

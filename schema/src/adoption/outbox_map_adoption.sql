@@ -136,7 +136,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
 
--- Checks the argument header_columns, and converts it to a JSON object with the column of each header. Each element is
+-- Checks the argument header_columns, and converts it to a JSON object that maps each header to its column. Each element of
+-- the argument is
 -- "column" or "column:header".
 CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
 LANGUAGE plpgsql STABLE

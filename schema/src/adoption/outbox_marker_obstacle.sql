@@ -1,4 +1,5 @@
--- The marker is the column in which an adopted table (see outbox_adopt) records that a row is published. A trigger sets it
+-- Returns the reason why the marker of a table cannot safely be set, or NULL. The marker is the column in which an adopted
+-- table (see outbox_adopt) records that a row is published. A trigger sets it
 -- on every insert. The partition key can be an obstacle, because an update that moves a row to another partition inserts
 -- the row there. The trigger would then mark the row although it was not forwarded.
 CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text

@@ -2,9 +2,13 @@
 -- existing table to an outbox. If adoption.state is NULL, forwarding has not begun. This function also sets the state to
 -- NULL if the table's existing rows have to be examined again.
 --
--- A later call that only changes the column mapping is not refused because of a question that was already open before that
--- call. If the caller chose to send no existing rows, but no row is unsent anyway, the backlog is recorded as "table".
--- Every row without the published mark is then known to be a row that the trigger has missed.
+-- The function refuses the adoption if there is an open question, which is a doubt about the table that the caller has to
+-- resolve, usually with another argument. A later call that only changes the column mapping is not refused because of a
+-- question that was already open before that call. adoption.backlog says where the existing unsent events are: in the
+-- "table", in a "slot", or "none" if no existing row is to be sent. If the caller chose to send no existing rows, but no
+-- row is unsent anyway, the backlog is recorded as "table". Every row whose marker (the table's column for published rows)
+-- is not set is then known to be a row that the trigger has missed. With a slot, updates are not sent by default, because
+-- Debezium's outbox transform, EventRouter, ignores them too.
 CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -102,7 +106,8 @@ $function$;
 COMMENT ON FUNCTION outbox_plan_adoption(outbox_adoptions, text, text, boolean) IS
   'Private: decides which rows are sent and how forwarded rows are tracked, or refuses with every open question.';
 
--- Fills in backlog, slot_name and publication_name. It refuses to guess if that could resend history or skip an event.
+-- Decides where the unsent events are, and records that in the adoption's fields backlog, slot_name and publication_name.
+-- It raises an error instead of guessing if a wrong guess could send already published events again, or skip an event.
 CREATE FUNCTION outbox_plan_backlog(INOUT adoption outbox_adoptions, send_unpublished boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

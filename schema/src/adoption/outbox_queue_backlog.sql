@@ -47,7 +47,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own.
+-- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own. The
+-- caller has just decoded the whole slot, so this function also records that the slot can be read with that publication.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,8 @@
 -- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events. The
 -- trigger of an adopted table (see outbox_adopt) stores a row in outbox_adoption_held if an insert does not fit the column
 -- mapping, or if an update has changed an event. Such an update stays there until the argument send_updates of outbox_adopt
--- says whether updates are events.
+-- says whether updates are events. If an inserted row still exists, it is read from the adopted table instead of from the
+-- stored copy, because only the table reflects later changes of its columns.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

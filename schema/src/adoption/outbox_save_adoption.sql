@@ -1,6 +1,9 @@
 -- Stores the settings of an adoption (see outbox_adopt), and generates the trigger that forwards the adopted table's
 -- inserts to the outbox. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE
--- on the table.
+-- on the table. The trigger's argument names the outbox, so that a polling relay can find out which outbox to read. If the
+-- trigger outbox_forward_mark, which marks rows as published, has become unnecessary, it stays and does nothing. Dropping
+-- it would need a lock that also waits for the table's readers. The owner of a partitioned table may execute the trigger
+-- function, because creating a partition also creates the partition's triggers.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

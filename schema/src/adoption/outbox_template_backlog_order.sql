@@ -1,7 +1,7 @@
 -- Returns the ORDER BY list for the unsent rows of an adopted table (see outbox_adopt). After the table's own ordering
 -- columns, xmin orders the transactions, and cmin orders the statements within a transaction. xmin is ignored if the
--- creation time has a fraction of a second. Rows with exactly the same such time come from one transaction, and their xmin
--- can differ merely because of savepoints.
+-- creation time has a fraction of a second. Rows that have the same creation time at that precision come from one
+-- transaction, and their xmin can differ merely because of savepoints.
 CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,9 @@
 -- Returns the body of the trigger function that forwards the rows of an adopted table (see outbox_adopt) to the outbox. A
 -- row is "waiting" if the previous relay would send it. A forwarded row is either "marked", by setting the table's own
--- column for published rows, or "listed" in outbox_adoption_rows.
+-- column for published rows, or "listed" in outbox_adoption_rows. The trigger skips the rows that a logical replication
+-- subscription applies, because the publishing database has already forwarded them. If an update changes the event of a
+-- waiting row that an unfinished adoption has yet to mark, the changed event is sent too, because the previous relay would
+-- have sent the row with its new values.
 --
 -- If the payload column is not binary, the generated select list has a division that fails once the column's type becomes
 -- bytea. Without the division, that change would go unnoticed, because every type can be cast to text.

@@ -35,7 +35,7 @@ $function$;
 COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
--- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID becomes a version 8 UUID, which is
+-- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID is hashed to a version 8 UUID, which is
 -- the same each time the row is mapped.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE

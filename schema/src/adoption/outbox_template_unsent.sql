@@ -1,8 +1,9 @@
 -- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded. If the
 -- trigger was missing for a while (has_gap), an ID in the list of forwarded rows may have been reused for a new event, so
--- the row is also compared with the listed fingerprint. A migration can change the text of the creation time or of the
--- payload, so one such difference is tolerated. If both differ, the row is another event. With send_updates, a different
--- payload is enough.
+-- the row is also compared with the fingerprint in that list. A fingerprint consists of three hashes: of the aggregate ID
+-- and event type, of the creation time, and of the payload. A migration can change the text of the creation time or of the
+-- payload, so a difference in one of these two is tolerated. If both differ, the row counts as a new event. With
+-- send_updates, a different payload alone makes it a new event.
 CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -29,7 +29,10 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states.
+-- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states. The
+-- bookmark is set 1 ms earlier, because to_timestamp rounds it. If there is no valid bookmark, the function only stores one
+-- at the beginning, and leaves the scan to the next call. Adding an event invalidates the bookmark, so a scan would be
+-- wasted while events are still being added.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

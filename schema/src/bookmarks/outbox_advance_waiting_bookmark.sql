@@ -3,7 +3,9 @@
 -- with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
 -- commit is visible. One call therefore notes the last position and the transactions that have the lock. As soon as a later
 -- call finds that none of these transactions has the lock, the noted position is settled. The function does nothing while a
--- prepared transaction exists, because preparing a transaction changes the holder of its locks.
+-- prepared transaction exists, because preparing a transaction changes the holder of its locks. When the bookmark has
+-- expired for the relay that maintains it (see outbox_bookmark), the scan starts from the beginning. It then also finds an
+-- earlier row that someone has marked as unpublished again.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

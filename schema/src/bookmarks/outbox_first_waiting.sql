@@ -22,8 +22,8 @@ COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
 
 -- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox, which is the position at
 -- which the search for unpublished rows starts. The value includes the file node of the position sequence, because
--- restarting the sequence replaces its file. It also includes outbox_flag_basis for all shards, because restoring events
--- adds rows with low positions, and changes that function's result for some shard.
+-- restarting the sequence replaces its file. It also includes outbox_flag_basis for all shards, which detects restored
+-- events: restoring events adds rows with low positions, and also changes that function's result for some shard.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

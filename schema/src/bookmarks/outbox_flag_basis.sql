@@ -1,6 +1,7 @@
 -- Returns a value that changes whenever flags may have been added before a shard's bookmark. A flag is a row of
--- outbox_fallback that marks a fallback row, and the bookmark is the LSN at which the search for flags starts. Only
--- recovery adds flags with old LSNs. In the same transaction, it calls outbox_void_flag_bookmarks, which changes this
+-- outbox_fallback that marks a fallback row, and the bookmark is the LSN at which the search for flags starts. Only the
+-- recovery of events after a slot problem adds flags with old LSNs. In the same transaction, the recovery calls
+-- outbox_void_flag_bookmarks, which changes this
 -- value. Such a call is ignored only if it was for a different shard with the same shard count, because that shard's flags
 -- cannot belong to this shard.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text

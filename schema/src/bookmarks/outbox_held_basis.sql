@@ -1,7 +1,8 @@
 -- Returns a value that invalidates the bookmarks (the stored starting points of scans) in outbox_held when it changes. It
 -- changes whenever an event is held or, with is_spilled, whenever an event is spilled, because each such event takes a new
--- number for the column "place". A change of an event's state does not affect the value, because the event keeps its commit
--- time and remains either held or spilled.
+-- number for the column "place", which orders the events. The value is computed from the last numbers that were taken. A
+-- change of an event's state does not affect the value, because the event keeps its commit time and remains either held or
+-- spilled.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,6 @@
--- Records where the relay's repeated scans can start. A deleted row stays in its index until VACUUM removes it, which a
--- long snapshot prevents. Without such a bookmark, a statement that looks for the first row would have to step over all the
--- dead index entries that a delivered backlog has left.
+-- Stores bookmarks, which record where the relay's repeated scans can start. A deleted row stays in its index until VACUUM
+-- removes it, and a long-lived snapshot prevents that removal. Without a bookmark, a statement that looks for the first row
+-- would have to step over all the dead index entries that a delivered backlog has left.
 --
 -- The table is unlogged, so it writes no WAL, and joins no publication of all tables. Losing a bookmark costs only
 -- time. outbox_note_new_rule also stores a list of open transactions here, and explains why that list may be lost too.

@@ -1,6 +1,7 @@
 -- Waits for the open writers of tables that join a publication, by locking those tables, on the server versions that
--- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a
--- transaction has written to the table. The locks last until the commit that adds the tables.
+-- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction
+-- that has written to the table is still open. The locks last until the commit that adds the tables. If one table cannot be
+-- locked, the function releases the locks on the other tables, and tries again.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,8 @@
 -- Writes a heartbeat, and records what the calling connector supports, which the connector declares in two settings.
 -- outbox.healthy_age is set only by a connector that deletes safety copies. outbox.parks is true if the connector releases
--- held events, and false if it sends only spilled events. Only a call from a relay may record that spilled events are not
--- being sent (is_served), so that an operator's manual call cannot end spilling while the connector is down.
+-- held events, and false if it sends only spilled events. The column outbox_spills.is_served records whether the connector
+-- sends spilled events, which is a precondition for spilling. Only a call from a relay may set that column to false. An
+-- operator's manual call has neither setting, and must not end spilling while the connector is down.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

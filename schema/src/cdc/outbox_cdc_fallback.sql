@@ -1,6 +1,7 @@
--- A flag is a row of outbox_fallback that marks an outbox row as a fallback row. The connector calls this function each
--- time before it passes new changes on, and there is almost never a flag. The function therefore returns early if that
--- table is small and empty.
+-- Returns the oldest fallback rows that the connector of a slot has to publish. They are found by their flags. A flag is a
+-- row of outbox_fallback that marks an outbox row as a fallback row. The connector calls this function each time before it
+-- passes new changes on, and there is almost never a flag. The function therefore returns early if outbox_fallback has no
+-- rows and is small on disk.
 CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
 RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

@@ -1,5 +1,6 @@
 -- Returns whether a connector's offset is from before the slot was retired, as recorded in outbox_retirements. A retired
--- slot has been given up, and its undelivered events are in the tables. The function compares the commit time as well as
+-- slot has been given up, and its undelivered events have been saved in database tables. The function compares the commit
+-- time as well as
 -- the LSN, because after a move to another server the LSN could belong to the WAL of either server.
 CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER

@@ -1,6 +1,7 @@
 -- Writes a probe into an outbox. It refuses if the table has triggers or rules for INSERT or DELETE, because they would run
--- for the probe and could pass it on as an event. The probe has the position 0 instead of a value from the sequence,
--- because a change of the sequence is what makes the connector send a probe.
+-- for the probe and could pass it on as an event. The probe's column "position" is 0 instead of the next value of the
+-- outbox's sequence. The connector sends a probe when that sequence has advanced, so a probe that advanced it would cause
+-- another probe.
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

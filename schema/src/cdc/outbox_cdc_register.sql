@@ -1,7 +1,8 @@
 -- Registers the connector of a slot. A flag is a row of outbox_fallback that marks a fallback row and holds its LSN. Flags
 -- from a restored dump or an upgraded cluster have LSNs of another WAL, so they are renumbered to come before everything in
 -- this server's WAL, in their existing order. If outbox_fallback is large, an entry in outbox_bookmarks records that this
--- was done, so that the table is not scanned at every start.
+-- was done, so that the table is not scanned at every start. Registration also takes a lock before it records the outbox's
+-- kind of relay, because a polling relay may be registering at the same time.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,7 @@
--- Stored LSNs that lie beyond the current end of the WAL are ignored, because they come from the WAL of another server or
--- timeline.
+-- Lists the outboxes to which the connector of a slot may write a probe. For each outbox, due_lsn is the LSN after which
+-- the connector has to read a row of that outbox. It is the highest of the LSNs that are stored in outbox_marks and
+-- outbox_reads. Stored LSNs that lie beyond the current end of the WAL are ignored, because they come from the WAL of
+-- another server or timeline.
 CREATE FUNCTION outbox_cdc_watch(slot text)
 RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
 LANGUAGE sql SECURITY DEFINER

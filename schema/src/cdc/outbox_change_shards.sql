@@ -5,8 +5,9 @@
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
 --
 -- The new slots are advanced to the LSN that all old slots have confirmed. Events that a faster old shard has delivered
--- beyond that LSN are delivered again. The state of outbox_mark_published in outbox_marks stays valid, because an old shard
--- has published each row before that LSN, and a new shard publishes each later row.
+-- beyond that LSN are delivered again. The housekeeping function outbox_mark_published, which sets published_at, keeps its
+-- progress in outbox_marks. That progress stays valid, because an old shard has published each row before that LSN, and a
+-- new shard publishes each later row.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'

@@ -1,5 +1,5 @@
--- Checks whether a slot would deliver a row that is inserted now. It gives the same answer on every server version, which
--- keeps generated functions safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted now. The same code works on every server version, so the
+-- generated write functions that use this check remain safe after pg_upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -12,7 +12,8 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- Has the conditions of outbox_slot_check, which the write functions also evaluate whenever their cached result has expired.
+-- Evaluates the conditions of outbox_slot_check. The write functions cache the result of this check, and call this function
+-- again whenever the cached result has expired.
 --
 -- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
 -- Every caller fixes its search_path, and only the owner may call it.
@@ -59,10 +60,10 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
   'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
 
--- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. A publication
--- that also has the whole schema does not filter, and neither does one that shows partitions under their own names. The
--- function uses PL/pgSQL, which resolves only the statements that it runs, because PostgreSQL 14 lacks these catalog
--- entries.
+-- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. PostgreSQL ignores
+-- the filter if the publication also includes the table's whole schema, or if it publishes partitions under their own
+-- names. PostgreSQL 14 lacks the catalog entries for row filters and schemas that the query reads. The function is
+-- therefore written in PL/pgSQL, which resolves names only when it runs a statement.
 CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp

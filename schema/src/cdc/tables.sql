@@ -22,8 +22,9 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- Each row of this table is a flag, which marks a row of an outbox as a fallback row. The flags are not a column of the
--- outbox, so that they affect neither the outbox tables nor the way in which a transient event is written.
+-- Each row of this table is a flag, which marks a row of an outbox as a fallback row. The flags are kept in a separate
+-- table instead of a column of the outbox, so that they affect neither the outbox tables nor the way in which a transient
+-- event is written.
 CREATE TABLE outbox_fallback (
   outbox_table      regclass NOT NULL,
   lsn               pg_lsn   NOT NULL,
@@ -70,13 +71,15 @@ CREATE TABLE outbox_reads (
   PRIMARY KEY (slot_name, outbox_table)
 );
 
--- The sequence has nothing to do with the column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
+-- The write function <table>_emit sets this sequence only to write a WAL record. The sequence has nothing to do with the
+-- column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
 -- is dropped, together with the table.
 CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
 COMMENT ON SEQUENCE outbox_separator IS
   'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
 
--- Liquibase's drop-first drops a table and then its sequence, which fails unless the default of the owning column names the
+-- Liquibase's option drop-first empties the schema by dropping each table and then its sequence. That fails unless the
+-- default of the owning column names the
 -- sequence. This default exists only for that reason. Every insert supplies the column, so the default is never evaluated.
 ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');
 

@@ -1,4 +1,5 @@
--- An event is not copied if its row is still in the outbox, as a retained row is, or if its writer has already stored a
+-- Stores safety copies of events that have been decoded from a slot, and returns their number. An event is not copied if
+-- its row is still in the outbox, as a retained row is, or if its writer has already stored a
 -- safety copy. The LSN of a writer's copy lies between the event and its commit, so only that range of outbox_copies is
 -- searched.
 CREATE FUNCTION outbox_cdc_copy(

@@ -1,7 +1,7 @@
 -- Deletes the safety copies below the slot's restart_lsn. Their events are delivered, because a transaction that wrote
 -- before restart_lsn has committed before confirmed_flush_lsn. The slot's position is read before outbox_slots.relay_lsn,
--- the highest LSN that the relay has confirmed. If the slot has been recreated, it is then ahead of relay_lsn, and nothing
--- is deleted.
+-- the highest LSN that the relay has confirmed. With that order of the reads, a slot that has been recreated is always
+-- found to be ahead of relay_lsn, and in that case nothing is deleted.
 CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,4 +1,6 @@
--- Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
+-- Returns the time from which writers store safety copies, unless Kafka acknowledges further records. PostgreSQL resolves
+-- the names in a RETURN body when the function is created. The function therefore needs no SET clause for search_path, and
+-- without such a clause PostgreSQL can inline it.
 CREATE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
 LANGUAGE sql STABLE
 RETURN CASE WHEN state.healthy_age IS NOT NULL THEN least(

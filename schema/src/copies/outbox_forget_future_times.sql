@@ -1,7 +1,7 @@
 -- Discards a slot's stored times that lie in the future because the server's clock was set back. If they were kept, they
 -- would look like progress of the relay once the clock reached them. The function sets acknowledged_at to -infinity, which
 -- has two effects. Writers store a safety copy of every event. And outbox_beat ignores the acknowledgment times that the
--- connector reports, because they can still come from the former clock.
+-- connector reports, because those times can still date from before the clock was set back.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,7 @@
--- Compares a slot's stored times with the clock. It allows forced_at one more second, because outboxctl spill sets it
--- that far ahead. Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
+-- Returns whether any of a slot's stored times lies in the future. forced_at, the time from which outboxctl spill makes
+-- writers store safety copies, may lie one second in the future, because that command sets it so far ahead. PostgreSQL
+-- resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause for
+-- search_path, and without such a clause PostgreSQL can inline it.
 CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
 LANGUAGE sql VOLATILE
 RETURN coalesce(

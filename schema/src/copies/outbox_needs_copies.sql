@@ -26,8 +26,9 @@ $function$;
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
 
--- Has the first condition of outbox_needs_copies, which the write functions evaluate in their check of the slot. It looks a
--- second ahead, because a writer keeps the answer for that long. Like outbox_slot_state, it is written to be inlined.
+-- Returns whether the stored times of a slot call for safety copies. This is the first condition of outbox_needs_copies,
+-- and the write functions also evaluate it when they check the slot. It looks one second ahead, because a writer caches the
+-- answer for that long. Like outbox_slot_state, it has no SET clause, so that PostgreSQL can inline it.
 CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $function$

@@ -1,5 +1,6 @@
 -- Stores the time up to which Kafka has acknowledged every record. Writers store safety copies when that time is too old.
--- Before the first acknowledgment, they measure the age from enabled_at instead. If the first acknowledged time is older
+-- Before the first acknowledgment, they measure the age from enabled_at instead, which is the time at which the rule for
+-- copying last changed. If the first acknowledged time is older
 -- than enabled_at, writers begin to copy only at this call, so enabled_at is set to the current time.
 --
 -- acknowledged_at never moves back, because a restarted task first reports the old heartbeats that its slot sends again.

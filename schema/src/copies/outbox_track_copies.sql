@@ -1,5 +1,7 @@
--- If safety copies exist before the slot is added, they were made for another slot, and this slot cannot be assumed to
--- deliver their events. read_from is then NULL instead of 0/0.
+-- Adds a slot to outbox_copying, unless it is already there. The column read_from is the LSN since which the slot has
+-- skipped nothing, and normally starts at 0/0. If safety copies exist before the slot is added, they were made for another
+-- slot, and this slot cannot be assumed to deliver their events. read_from is then NULL, which means that the LSN is not
+-- known yet.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

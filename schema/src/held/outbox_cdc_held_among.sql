@@ -1,4 +1,5 @@
--- The query is written so that the planner must use the index outbox_held_aggregate, which is the only index that provides
+-- Returns those of the given aggregate hashes that have held events. The query is written so that the planner must use the
+-- index outbox_held_aggregate, which is the only index that provides
 -- the order of the ORDER BY. With plain equality conditions, the planner would scan the primary key instead if the
 -- statistics show one large aggregate.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint

@@ -1,7 +1,8 @@
 -- Starts a session, which is one run of the relay that holds events for this slot, identified by a UUID. The function also
 -- prunes outbox_held_discards, which remembers discarded events in case the relay receives them again. The slot cannot send
--- a change before its restart_lsn again, but a spill may have stored that change in outbox_held, so these entries are kept
--- while spilled events exist. The slot is read before outbox_held, because a spill commits its rows before it advances the
+-- a change before its restart_lsn again, but a spill may have stored that change in outbox_held, so the entries for such
+-- changes are deleted only if the slot has no spilled events. The slot is read before outbox_held, because a spill commits
+-- its rows before it advances the
 -- slot.
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

@@ -4,7 +4,11 @@
 --
 -- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
 -- only while no event is on its way to Kafka, and does not receive it again. A stored fallback row, and the events of its
--- aggregate before it, therefore keep their places.
+-- aggregate before it, therefore keep their places. An operator can discard an event after the relay has checked
+-- outbox_held_discards for it. If the relay sets unless_discarded, such an event is not stored. Relays before 0.8.0 never
+-- check for discards, and must be able to park the event again, so they do not set that field. Discarding a fallback row
+-- deletes its flag, which is its row in outbox_fallback. A fallback row that has a flag despite a discard has been replayed
+-- since, so it is stored.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- A corrected event keeps its place in the order of outbox_held, so the later events of its aggregate stay behind it. The
+-- Replaces columns of a parked event with the given values. A corrected event keeps its place in the order of outbox_held,
+-- so the later events of its aggregate stay behind it. The
 -- slot can send the original event again, so the original is recorded in outbox_held_discards to keep it from being
 -- published.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void

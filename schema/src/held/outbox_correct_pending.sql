@@ -1,4 +1,6 @@
--- A corrected event keeps its place in the order of outbox_held, and its aggregate_hash. The slot can send the original
+-- Corrects a batch of undelivered events, and releases them to be sent. A corrected event keeps its place in the order of
+-- outbox_held. It also keeps its aggregate_hash, so it stays in order with the events of its original aggregate. The slot
+-- can send the original
 -- event again, so the original is recorded in outbox_held_discards to keep it from being published. The conditions of the
 -- first UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on
 -- event_id, whatever the statistics say.

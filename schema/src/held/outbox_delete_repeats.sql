@@ -1,8 +1,8 @@
 -- Keeps a fallback row that an operator has discarded, or the original of a corrected fallback row, from being published.
 -- It deletes the row's flag, which is the entry in outbox_fallback that tells the relay to publish the row. It also deletes
 -- the copy of the same event that came through the slot: after a restart, the relay can have queued that copy behind the
--- fallback row in outbox_held. The caller has locked outbox_held_slots, so that no relay
--- stores another copy meanwhile.
+-- fallback row in outbox_held. Such a copy is kept if an operator has corrected the copy itself. The caller has locked
+-- outbox_held_slots, so that no relay stores another copy meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

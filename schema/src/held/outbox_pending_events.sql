@@ -1,5 +1,6 @@
--- Returns the LSN of a held event along with its ID, because the two identify the event. Its column "place" does not,
--- because it changes when the slot sends the event again.
+-- Lists the events of an outbox that are held, or that the polling relay has yet to send. A held event is identified by its
+-- ID together with its LSN. The column outbox_held.place, which orders the held events, cannot identify an event, because
+-- it changes when the slot sends the event again.
 --
 -- Unpublished rows are listed only if they are parked or the outbox is polled, because under CDC an unpublished row may
 -- already have been sent. If outbox_correct has changed a parked row's aggregate type, the stored reason refers to the old

@@ -1,7 +1,9 @@
 -- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
--- so that the relay omits the event if the slot redelivers it.
+-- so that the relay omits the event if the slot redelivers it. If event_ids is NULL, a release applies to all parked
+-- events, but not to the events that wait for a missing or denied topic. Those have to be named by their IDs.
 --
--- It first increments operator_changes, which makes the relay read all its held events again. That update comes first so
+-- It first increments the counter outbox_held_slots.operator_changes, which makes the relay read all its held events again.
+-- That update comes first so
 -- that the tables are locked in the same order as in outbox_cdc_hold. The safety copies of the resolved events are deleted,
 -- because recovery would restore a discarded event, or the original of a corrected event, from its copy.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]

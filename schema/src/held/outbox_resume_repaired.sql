@@ -1,5 +1,7 @@
--- Finishes a batch of corrected or discarded events by deleting their safety copies. After the last batch, it also
--- makes the CDC relay read its held events again, and releases the changed events that the polling relay has parked.
+-- Finishes a batch of corrected or discarded events by deleting their safety copies, from which recovery would otherwise
+-- restore the discarded or uncorrected events. After the last batch, it also makes the CDC relay read its held events
+-- again, and releases the changed events that the polling relay has parked. These two steps take locks that block the
+-- relays, which is why they are left to the last batch.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

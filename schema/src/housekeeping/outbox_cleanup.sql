@@ -1,4 +1,5 @@
--- Deletes old published rows, except those that wait for a replay. It also accepts an adopted table, which is an
+-- Deletes old published rows, except those that a running replay has yet to publish again. It also accepts an adopted
+-- table, which is an
 -- application's own table whose inserts a trigger forwards to an outbox. The function checks that the cutoff is in the
 -- past, instead of checking that "keep" is positive: '1 month -29 days' is positive, but can give a cutoff in the future.
 -- The DELETE repeats its conditions, because two partitions can each have a row with the same id.

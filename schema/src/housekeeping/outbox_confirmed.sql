@@ -1,5 +1,6 @@
 -- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
--- has no slot. The LSN of the remaining shards would be misleading in that case: the missing shard may be behind them, so
+-- has no slot. If a shard has no slot, the LSN of the remaining shards would be misleading: the missing shard may be behind
+-- them, so
 -- its rows up to that LSN may not have been published.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER

@@ -1,8 +1,8 @@
 -- Discards an outbox's baseline, the position above which the slot is assumed to have seen every row, if that assumption no
 -- longer holds. This happens in two cases. In the first, there are fallback rows above the baseline and no relay has
--- registered, as with Debezium's PostgresConnector. That connector does not publish fallback rows, and these rows are the
--- only sign that its slot was recreated. In the second case, a partition was attached that already had rows above the
--- baseline.
+-- registered, which is the case if Debezium's PostgresConnector reads the slot. That connector does not publish fallback
+-- rows, and these rows are the only sign that its slot was recreated. In the second case, a table that already had rows
+-- above the baseline was attached as a partition. No slot has seen those rows.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Takes the greater of the sequence's last value and the highest unpublished position. Rows that were loaded with their
--- own positions can lie above the sequence.
+-- Returns a value of the outbox's column "position" that no unpublished row exceeds. This is the greater of the last value
+-- of the column's sequence and the highest unpublished position. The sequence alone is not enough, because rows that were
+-- loaded with explicit positions can lie above it.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -22,7 +22,9 @@ $function$;
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
   'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
 
--- Returns false on a standby, so that outbox_mark_published goes on to its first write. That write fails with the error for
+-- Returns whether marking has to wait, because the relay has not yet read a row or a probe of this outbox that is newer
+-- than the rows to be marked. It returns false on a standby, so that outbox_mark_published goes on to its first write. That
+-- write fails with the error for
 -- a read-only transaction, by which schedulers recognize a standby.
 CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER
@@ -42,7 +44,9 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Marks the rows that the previous call recorded, records the next batch, and returns how many it marked. It needs two
+-- Marks rows as published, and returns their number. It marks the rows that the previous call recorded, and records the
+-- next batch. It
+-- needs two
 -- phases, because no row says when it was committed. One call records the visible rows, and then reads the end of the WAL,
 -- so the commits of all these rows lie before that LSN. A later call marks the rows once the slot has confirmed that LSN.
 -- See

@@ -1,6 +1,8 @@
 -- Records a new baseline for an outbox, which is the position above which the slot has seen every row. It also clears the
 -- list of rows that outbox_mark_published was about to mark. The position is read
--- after the caller has seen the slot, so a row with a higher position is committed after the slot was created.
+-- after the caller has seen the slot, so a row with a higher position is committed after the slot was created. If the
+-- publication has been dropped since the caller checked it, the function records no baseline, and deletes the earlier
+-- baseline.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- The existing table becomes the default partition, so no row is moved.
+-- Converts the inbox to a table with daily partitions. The existing table becomes the default partition, so no row is
+-- moved.
 CREATE FUNCTION inbox_create_partitioned(days_ahead integer DEFAULT 7) RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

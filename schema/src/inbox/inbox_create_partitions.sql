@@ -1,4 +1,5 @@
--- Creates each partition as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
+-- Creates the missing daily partitions of the inbox. It creates each partition as a new table, and then attaches it. It
+-- does not use CREATE TABLE ... PARTITION OF, which would
 -- lock out all consumers. Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each
 -- partition directly. This grant is omitted if the inbox has row-level security, which a direct read would bypass.
 CREATE FUNCTION inbox_create_partitions(

@@ -1,4 +1,5 @@
--- Checks that the cutoff is in the past, instead of checking that "keep" is positive. The interval '1 month -29 days' is
+-- Deletes a batch of the inbox rows that are older than "keep". It checks that the cutoff is in the past, instead of
+-- checking that "keep" is positive. The interval '1 month -29 days' is
 -- positive, but gives a cutoff in the future if the month that is subtracted is a February.
 CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
 LANGUAGE plpgsql VOLATILE

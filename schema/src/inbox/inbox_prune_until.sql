@@ -1,5 +1,7 @@
--- Deletes the dead letters of applied messages only in the first call of a run, because that step reads all of
--- inbox_parked. In a partitioned inbox, the function truncates whole partitions where it can. It deletes single rows only
+-- Deletes a batch of the inbox rows from before "until". The caller repeats the call, and passes the previous result
+-- "reached" as "after". Only the first call of such a series also deletes the dead letters of applied messages, because
+-- that step reads all of inbox_parked, the table of dead letters. In a partitioned inbox, the function truncates whole
+-- partitions where it can. It deletes single rows only
 -- from the default partition, and from old partitions that cannot be truncated because they hold a message that arrived
 -- late.
 CREATE FUNCTION inbox_prune_until(
@@ -62,7 +64,8 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
 
 -- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
 -- and applied at another. The dead letter remains, however short the retention of the source topic is. If it were not
--- deleted here, a redrive would apply the message again once the inbox has pruned its ID.
+-- deleted here, a redrive would apply the message again once the inbox has pruned its ID. The DELETE is skipped if there
+-- are no dead letters, because it locks all partitions of the inbox.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

@@ -1,14 +1,17 @@
--- Tries a plain insert first, and uses ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
+-- Records message IDs in the inbox, and returns those that were already recorded. It tries a plain insert first, and uses
+-- ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
 -- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
--- when the plain insert fails, because duplicates are older than the rest, and version 7 IDs sort by age.
+-- when the plain insert fails, because it fails early: duplicates are older than the other messages, and version 7 UUIDs
+-- sort by age, so the duplicates are inserted first. Before the plain insert, an insert of no rows checks that the table
+-- has the unique key, and that the caller may read the key's columns.
 --
 -- Both statements insert in the order of the IDs. Without that order, two batches that overlap could deadlock. The function
 -- also turns synchronous_commit on if it is off: the caller commits a Kafka offset after this transaction, so a crash must
 -- not undo the transaction.
 --
 -- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
--- statements. It has only the
--- caller's privileges.
+-- statements. It runs with the caller's privileges, so a search_path that the caller chooses gives the caller no further
+-- access.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 AS $function$

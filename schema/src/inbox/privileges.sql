@@ -1,4 +1,6 @@
--- Sets the owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
+-- Sets the owner and the privileges of the objects that a migration has added. Every routine of the inbox runs with its
+-- caller's privileges. The roles that can read inbox_parked also get SELECT on each new table, so that their backups keep
+-- working.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

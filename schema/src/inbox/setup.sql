@@ -1,5 +1,5 @@
--- Requires a database in UTF8. The consumer looks up the key of every record, and would fail on a key that another encoding
--- cannot represent.
+-- Requires a database in UTF8. The consumer looks up the key of every Kafka record in the database. In another encoding,
+-- that query would fail for a key that the encoding cannot represent.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN

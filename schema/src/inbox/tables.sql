@@ -1,4 +1,5 @@
--- Drops two leftover functions. The uninstall of 0.6.0 and earlier does not know them, and leaves them behind.
+-- Drops two functions if an earlier installation has left them behind. The uninstall script of release 0.6.0 and earlier
+-- does not know these functions, so it does not remove them.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -21,7 +22,8 @@ CREATE TABLE inbox (
 -- lock.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
--- This is a B-tree index, because the cheaper BRIN reads the whole table again once freed pages have been reused.
+-- This is a B-tree index, although a BRIN index would be cheaper. Once new rows have reused the pages that pruning has
+-- freed, a search with BRIN would have to read the whole table.
 CREATE INDEX inbox_received_at ON inbox (received_at);
 
 COMMENT ON TABLE inbox IS
@@ -93,7 +95,8 @@ CREATE TABLE inbox_parked (
   CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
 );
 
--- Finds the first record of a key at once, however many wait behind it. The index is partial, so that a planner without
+-- This index finds the first dead letter of a record key at once, however many later records of that key wait behind it.
+-- The index is partial, so that a planner without
 -- statistics never uses it in place of the primary key.
 CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
   WHERE key_hash IS NOT NULL;

@@ -1,4 +1,5 @@
--- The script admin/1_roles.sql of the first release would change the owner of only some tables, so it must not succeed on
+-- Gives the installation's tables to the owner of its functions, and guards against an outdated script. The script
+-- admin/1_roles.sql of the first release would change the owner of only some tables, so it must not succeed on
 -- this schema. That script grants privileges on every routine named outbox_emit as if it were a function. To make the
 -- script fail, this function creates an empty procedure with that name, unless the outbox already belongs to the shared
 -- role outbox_owner.

@@ -1,5 +1,6 @@
--- Alters all outboxes in one attempt, so that a failure releases the locks of all of them. Outboxes of other owners are
--- altered by their next outbox_regenerate.
+-- Calls the function alter_one for each outbox, and retries for up to a minute if an outbox is locked. Each attempt covers
+-- all outboxes, so that a failed attempt releases the locks on all of them. Outboxes of other owners are skipped. They are
+-- altered when outbox_regenerate is next called for them.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

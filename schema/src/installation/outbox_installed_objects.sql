@@ -1,4 +1,5 @@
--- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- Lists the objects that the outbox migrations have created. scripts/migration generates the list. The list is kept in a
+-- function instead of a table, because tests truncate tables and a dump can omit their rows.
 -- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)

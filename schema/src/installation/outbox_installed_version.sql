@@ -1,4 +1,5 @@
--- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+-- Returns the schema's version number, which scripts/migration sets in the body. Roles that may not call this function read
+-- the number from its source text in pg_proc, so the SELECT line must keep its form.
 CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,7 @@
 -- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
 -- an exclusive lock, and to replay that lock, a standby cancels queries such as those of pg_dump. If a table already has
--- the option vacuum_truncate, its value is kept.
+-- the option vacuum_truncate, its value is kept. A TOAST table inherits the autovacuum settings of its table only while it
+-- has no options of its own, so the function also copies those settings when it gives the TOAST table its first option.
 --
 -- The lock that this function takes blocks neither readers nor writers. The lock_timeout is long enough for PostgreSQL to
 -- cancel an autovacuum that is in the way.

@@ -1,6 +1,7 @@
 -- Returns the names of the installed objects. The function exists because the tools of earlier releases read the array
 -- literal in its body. Everything else uses outbox_installed_objects, because a name does not prove that
--- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects extend the installed list.
+-- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects add new names by replacing this
+-- function in the database.
 CREATE FUNCTION outbox_object_names() RETURNS name[]
 LANGUAGE sql STABLE
 AS $function$

@@ -1,7 +1,8 @@
 -- Warns about unexpected privileges, but does not revoke them, because a service may depend on such a grant.
 --
 -- It also calls outbox_align_owners. Earlier releases of admin/1_roles.sql end by calling this function, but change the
--- owner only of the tables that existed in their release. That step is skipped if the transaction has written nothing,
+-- owner only of the tables that existed in their release. outbox_align_owners gives the remaining tables to the same owner.
+-- That call is skipped if the transaction has written nothing,
 -- because such a caller only wants the report.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE

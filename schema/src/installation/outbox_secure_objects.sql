@@ -1,6 +1,7 @@
 -- Sets the owner of the named objects, and revokes their public privileges. It finds the objects by name alone, so it could
 -- also match a user's object. That is safe only for the trigger functions that outbox_adopt generates, whose names are
--- random. New migrations use privileges.sql instead.
+-- random. New migrations use privileges.sql instead. The function also adds the names to the list in the body of
+-- outbox_object_names. That list is kept in a function instead of a table, so that it is part of a schema-only dump.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,8 @@
--- Sets the owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+-- Sets the owner and the initial privileges of the objects that a migration has added. admin/1_roles.sql decides what each
+-- role may do, but existing relays, monitors and scheduled jobs must keep working until that script is run again. This
+-- block therefore grants them their new routines. It recognizes each kind of role by one routine that the role may already
+-- call (typical_routine). It also lets the roles that make backups read new tables, and adds the new names to
+-- outbox_object_names, where the tools of earlier releases look for them.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

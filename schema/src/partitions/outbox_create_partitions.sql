@@ -1,4 +1,6 @@
--- Creates each partition as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
+-- Creates the missing daily partitions of an outbox. It finds the missing periods from the bounds of the existing
+-- partitions instead of their names, because a user may have created partitions of other lengths. It creates each partition
+-- as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
 -- lock out all writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date

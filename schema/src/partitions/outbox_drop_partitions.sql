@@ -1,4 +1,5 @@
--- This procedure commits after each step, so it can have no SET clause.
+-- Drops the expired partitions of an outbox. The procedure commits after each step, and PostgreSQL does not allow that in a
+-- procedure with a SET clause. It therefore does not set search_path.
 CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -73,7 +74,8 @@ COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop
 -- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
 -- again. It never waits for long, because all writers queue behind a lock request. It does not even request the lock if a
 -- transaction that is older than a second uses the table, because such a transaction may run for much longer. It locks the
--- parent table before the partition, as other statements do, because the opposite order could deadlock.
+-- parent table before the partition, as other statements do, because the opposite order could deadlock. Once it has both
+-- locks, nobody can write any more, and it checks again whether the partition has to be kept.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )

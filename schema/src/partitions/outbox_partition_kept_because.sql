@@ -10,7 +10,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Returns all reasons why the events of a partition are not known to be delivered, or NULL.
+-- Returns all reasons why the events of a partition are not known to be delivered, or NULL. It queries the partition by its
+-- name instead of its regclass, because the regclass of a table that is dropped meanwhile is printed as a number.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Returns why a partition can still get rows, or NULL. created_at is the start of the transaction, so a transaction that
+-- Returns why a partition can still get rows, or NULL. The partition key, created_at, is the start time of the writer's
+-- transaction, so a transaction that
 -- began before the partition's end may still add a row. The end is compared with now() instead of clock_timestamp(),
 -- because pg_stat_activity is a snapshot from this transaction's first look at it, and would not show transactions that
 -- began later.

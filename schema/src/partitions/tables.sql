@@ -1,5 +1,5 @@
--- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has
--- confirmed them all.
+-- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has confirmed
+-- all rows of the partition.
 CREATE TABLE outbox_partition_ends (
   partition regclass    NOT NULL,
   ends      timestamptz NOT NULL,

@@ -1,5 +1,6 @@
--- Returns an outbox's table of parked events. If there is none, it fails unless the CDC relay may hold the events
--- instead. The parameters are named like the arguments of the public functions. "called" is the name of the public function
+-- Returns an outbox's table of parked events. If there is no such table, it fails, unless the CDC relay may have parked
+-- events in outbox_held instead. In that case it returns NULL. The parameter "outbox" has the same name and meaning as in
+-- the public functions outbox_release and outbox_discard. "called" is the name of the public function
 -- that the user has called, which error messages show.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass

@@ -1,4 +1,5 @@
--- Waits at most 2 seconds for its lock, because writers queue behind a lock request. That is long enough for the server
+-- Creates or drops the trigger that wakes the polling relay. It waits at most 2 seconds for its lock on the outbox, because
+-- writers queue behind a lock request. That is long enough for the server
 -- to cancel an autovacuum that is in the way (deadlock_timeout, 1 s).
 CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -37,8 +38,9 @@ $function$;
 COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
   'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
 
--- Notifies the polling relay of an insert. The payload is empty, because PostgreSQL sends equal notifications of a
--- transaction only once. A SET clause would make each insert more expensive, so all names are qualified instead.
+-- Notifies the polling relay of an insert. The payload is empty, so that all notifications of a transaction are equal, and
+-- PostgreSQL sends only one of them. A SET clause would make each insert more expensive, so all names are qualified
+-- instead.
 CREATE FUNCTION outbox_notify_relay() RETURNS trigger
 LANGUAGE plpgsql VOLATILE
 AS $function$

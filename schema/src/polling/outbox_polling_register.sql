@@ -26,8 +26,8 @@ COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
 -- Deletes the flags whose rows are published or gone, in pages of 1,000 flags. A flag is a row of outbox_fallback that
--- marks an outbox row as a fallback row. It stops after a page whose rows are all still
--- waiting, and the next call continues behind that page.
+-- marks an outbox row as a fallback row. The function stops after a page whose rows are all still unpublished, and the next
+-- call continues after that page.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

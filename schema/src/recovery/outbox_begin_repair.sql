@@ -1,6 +1,7 @@
 -- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended. If a
--- program other than the connector has advanced the slot, writers may have stopped storing safety copies. The function
--- records that by clearing healthy_age, because it cannot be detected any more once the slot is dropped.
+-- program other than the connector has advanced the slot, writers may have stopped storing safety copies. The advance
+-- cannot be detected any more once the slot is dropped, so the function records it by setting outbox_copying.healthy_age to
+-- NULL, which means that writers store no copies.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

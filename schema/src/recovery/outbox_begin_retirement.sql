@@ -1,6 +1,7 @@
 -- Starts to retire a slot, which means to move its undelivered events into the tables and then drop it. This step makes the
 -- writers of the slot's outboxes keep their events in the tables, by recording each outbox's last position and
--- regenerating its write functions. It refuses if the slot has to be repaired first.
+-- regenerating its write functions. It refuses if the slot has to be repaired first. If the slot has skipped WAL, that
+-- possible gap is recorded beforehand, so that retiring the slot does not hide it.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

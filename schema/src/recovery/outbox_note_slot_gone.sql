@@ -1,6 +1,7 @@
 -- Records a possible gap for each shard whose slot is missing or invalidated. It does so even if an earlier call has
 -- already removed the slot from outbox_slots. Since that call, a new slot may have been created, used by writers and lost
--- again, all before outbox_slot_made could record it. That would leave no trace, so the gap is extended to the present.
+-- again, all before outbox_slot_made could record it. That would leave no trace, so the gap is extended to the present. If
+-- the function returns true, it has changed something, and the caller has to commit before it creates a new slot.
 CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,7 @@
--- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It
--- consumes nothing. The message formats are those of the logical replication protocol, version 1. "reader" is a role
--- that may replicate.
+-- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It only peeks
+-- at the changes, so the slot does not advance. The message formats are those of the logical replication protocol, version
+-- 1, and the comment on each WHEN branch lists the fields of that message type. "reader" is a role that may replicate. It
+-- is needed only for the first FETCH, which decodes all the changes.
 CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
 RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
 LANGUAGE plpgsql

@@ -1,4 +1,4 @@
--- Returns the time at which a wait that begins now gives up. The setting outbox.recovery_timeout gives the duration, by
+-- Returns the deadline for a wait that begins now. The setting outbox.recovery_timeout gives the duration, by
 -- default 60 seconds.
 CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
 LANGUAGE sql VOLATILE

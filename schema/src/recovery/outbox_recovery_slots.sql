@@ -1,6 +1,7 @@
 -- Returns the slots of an outbox, each with its publication and relay. The settings outbox.slot_name,
--- outbox.publication_name and outbox.shards override the registered values. It fails unless
--- they are safe to work on.
+-- outbox.publication_name and outbox.shards override the registered values. The function fails unless it is safe to recover
+-- these slots. In particular, it rejects a publication that does not belong to the slot, because the slot would then look
+-- undecodable or empty. It does accept a slot that the outbox used earlier and has since left.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

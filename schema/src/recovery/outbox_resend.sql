@@ -75,8 +75,10 @@ $function$;
 
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
--- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. There
--- is no default for keep_rows, so that nobody deletes a retained history by accident.
+-- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. If
+-- keep_rows is false, the reinserted rows are deleted at once, as transient events are. There is no default for keep_rows,
+-- so that nobody deletes a retained history by accident. The INSERT sorts the deleted rows first, so all of them are
+-- deleted before the first is reinserted, and no ID is in the table twice.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql

@@ -1,5 +1,6 @@
 -- Copies the events that a slot holds up to an LSN into their outbox tables. They become fallback rows, which the relay
--- publishes in the order of the LSN that flag_lsn gives each row. It first restores the safety copies of events that the
+-- publishes in the order of an LSN that is stored for each row. The variable flag_lsn supplies that LSN. It rises in commit
+-- order, and stays below the LSN of the event's commit. The function first restores the safety copies of events that the
 -- slot has skipped, because those events are older.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql

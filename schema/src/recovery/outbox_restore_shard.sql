@@ -49,8 +49,9 @@ COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_ls
 -- would change the event's place in the order of delivery. The restored rows get negative positions, so that they come
 -- before all rows that writers have left in the table.
 --
--- to_json has stored an hstore column as a JSON object, which the type hstore cannot parse. For such a column, the function
--- appends a second member with the same name and the text form of the value. Of two members with the same name, PostgreSQL
+-- A safety copy is a JSON object with one member per column. In it, to_json has stored the value of an hstore column as a
+-- nested object, which the type hstore cannot parse. For such a column, the function appends a second member with the same
+-- name and the text form of the value. Of two members with the same name, PostgreSQL
 -- uses the last.
 --
 -- Errors are raised again with a new message, because the details of the original error contain the event's data.

@@ -1,4 +1,5 @@
--- Call it before a new slot exists. A new slot would see the inserts of the restored rows, so it would deliver these events
+-- Records that a slot is missing or invalidated, and restores its safety copies to the outbox. Call it before a new slot
+-- exists. A new slot would see the inserts of the restored rows, so it would deliver these events
 -- a second time, and would have to retain their WAL.
 CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER

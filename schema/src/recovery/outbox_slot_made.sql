@@ -1,6 +1,10 @@
--- The function updates the registry, through outbox_end_retirement, before outbox_marks. A connector locks the two tables
+-- Records a new slot. For each outbox, it stores in outbox_marks which rows precede the slot, so that those rows are not
+-- marked as published when the slot advances. The function updates the registry, through outbox_end_retirement, before
+-- outbox_marks. A connector locks the two tables
 -- in the same order, so this cannot deadlock with it. The function also restores the safety copies of transactions that
--- were still open while the slot was missing.
+-- were still open while the slot was missing. If the slot replaces an earlier slot of the same name, the function records
+-- the LSN at which the new slot begins. The connector then notices if that slot is recreated or advanced before the
+-- connector starts.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- These times are not columns of the registry: adding one there would break the cached plans of open sessions, and wait
--- for pg_dump.
+-- Stores the period that each outbox's possible gap covers. These times have their own table instead of new columns in
+-- outbox_registry. Adding a column there would break the cached plans of open database sessions, and would have to wait for
+-- a running pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,

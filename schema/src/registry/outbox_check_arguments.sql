@@ -1,5 +1,6 @@
--- Fails unless the batch is at least 1 and the table is an outbox. The parameters are named like the arguments of the
--- public functions. "called" is the name of the public function that the user has called, which error messages show.
+-- Fails unless the batch is at least 1 and the table is an outbox. "batch" and "outbox" are the arguments of the same names
+-- that the user has given to a public function. "called" is the name of the public function that the user has called, which
+-- error messages show.
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

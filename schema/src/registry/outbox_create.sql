@@ -89,8 +89,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 
--- Creates an empty copy of a table, and returns it. If a table of that name exists, it checks that this is an outbox
--- with a trusted owner, and returns that instead.
+-- Creates an empty copy of a table, and returns it. If a table of that name exists, the function checks that it is an
+-- outbox with a trusted owner, and returns the existing table instead.
 --
 -- The existing table can be an outbox of ours, perhaps partitioned or with further columns, or it can be an unrelated
 -- table. The write functions run with the privileges of its owner, so the owner must be the current user or the owner of

@@ -1,5 +1,6 @@
--- Returns the filter as PostgreSQL prints it, or NULL if a single shard publishes all rows. The hash's sign is masked,
--- because mod would keep it. admin/2_publication.sql must use the same expression.
+-- Returns the row filter of a shard's publication, in the form in which PostgreSQL prints it, or NULL if a single shard
+-- publishes all rows. The sign bit of the hash is cleared, because mod would return a negative shard number for a negative
+-- hash. admin/2_publication.sql must use the same expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Appends the number of shards and the shard's index to a name, unless there is only one shard. With the number in
--- their names, the next set of slots and publications can be created beside the one that is being read.
+-- Appends the number of shards and the shard's index to a name, unless there is only one shard. Because the names contain
+-- the number of shards, the slots and publications for a new number of shards can be created while the current slots are
+-- still being read.
 CREATE FUNCTION outbox_shard_name(name text, shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT
 SET search_path = pg_catalog, pg_temp

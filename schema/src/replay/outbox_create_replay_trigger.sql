@@ -1,5 +1,7 @@
 -- Creates the trigger that replays a row whose published_at is set to NULL, unless the trigger exists. It is an AFTER
--- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function.
+-- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function. The
+-- function first takes a lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers
+-- do queue behind the lock request of CREATE TRIGGER, so that request times out after 200 ms.
 CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -20,7 +22,7 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Collects each row whose published_at is set to NULL in the table outbox_unmarked. The rows are not replayed at once,
+-- Adds an outbox row to the table outbox_unmarked when its published_at is set to NULL. The rows are not replayed at once,
 -- because an UPDATE visits rows in any order. Another trigger sends them at commit, in the order of their positions.
 CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

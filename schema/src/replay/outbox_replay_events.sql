@@ -1,4 +1,5 @@
--- Selects the events for a replay. It leaves out the rows that the relay has yet to send from the table, and the copies of
+-- Selects the events for a replay, which publishes retained events again. It leaves out the rows that the relay has yet to
+-- send from the table, and the copies of
 -- rows that an earlier replay has inserted for the polling relay.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,

@@ -44,9 +44,9 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Replays rows by inserting copies of them. The method for CDC, which changes the rows only within one transaction, would
--- not work here, because the polling relay reads only committed rows. The relay takes each original's IDs
--- and time from the copy's headers.
+-- Replays rows for the polling relay by inserting copies of them. Under CDC, a replay deletes, reinserts and restores the
+-- rows within one transaction. That method would not work here, because the polling relay reads only committed rows, and
+-- would see no change. The relay takes the IDs and the creation time of each original from the headers of its copy.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

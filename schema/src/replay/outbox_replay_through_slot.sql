@@ -1,6 +1,7 @@
 -- Replays rows through the slot. The slot carries only inserts, so the function deletes the rows and inserts them again
--- with the added headers. It then restores their original headers with an update. Other transactions see no change, and any
--- version of the connector sends the same IDs.
+-- with the added headers. It then restores their original headers with an update. Other transactions see no change, and
+-- every version of the connector sends the events with their original IDs. The INSERT sorts the deleted rows first, so all
+-- of them are deleted before the first is reinserted.
 CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

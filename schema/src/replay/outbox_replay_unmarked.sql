@@ -1,6 +1,7 @@
--- Runs at commit, once for each row in outbox_unmarked. The first call handles all rows of the outbox, so the later calls
+-- Publishes the rows again whose published_at this transaction has set to NULL, and which are listed in outbox_unmarked.
+-- The trigger runs at commit, once for each listed row. The first call handles all rows of the outbox, so the later calls
 -- find nothing to do. Rows that are older than the slot are marked as published here, because outbox_mark_published never
--- marks such rows. It marks the other replayed rows once the slot has confirmed this commit.
+-- marks such rows. outbox_mark_published marks the other replayed rows once the slot has confirmed this commit.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -14,7 +14,7 @@ CREATE TABLE outbox_replays (
   CONSTRAINT outbox_replays_pkey PRIMARY KEY (id)
 );
 
--- Two replays at once would interleave the events of an aggregate.
+-- Allows only one running replay per outbox, because two replays at once would interleave the events of an aggregate.
 CREATE UNIQUE INDEX outbox_replays_running ON outbox_replays (outbox_table) WHERE state = 'running';
 
 COMMENT ON TABLE outbox_replays IS

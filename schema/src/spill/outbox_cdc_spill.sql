@@ -1,4 +1,6 @@
--- A change that names no outbox is stored under one of the slot's outboxes (default_outbox), as in outbox_cdc_hold.
+-- Stores the spilled changes of a slot in outbox_held. Each row of that table must belong to an outbox, so a change that
+-- names no outbox is stored under one of the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held
+-- events.
 CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
   relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

@@ -1,7 +1,9 @@
--- Locks the slot's row in outbox_spills, and then checks that the spill still holds the slot. If a connector had taken the
+-- Records how far a spill has read a slot, before the spill confirms that LSN to the slot. The function locks the slot's
+-- row in outbox_spills, and then checks that the spill still holds the slot. If a connector had taken the
 -- slot back, that connector would not notice the newly spilled changes.
 --
--- A row of outbox_reads applies only while its relay_lsn equals that in outbox_slots. A spill does not change what the
+-- outbox_reads records what the connector has read from each outbox. Such a row applies only while its relay_lsn, the
+-- highest confirmed LSN, equals that in outbox_slots. A spill does not change what the
 -- connector has read, so the function updates relay_lsn in both tables.
 CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

@@ -1,4 +1,5 @@
--- The changes of a transaction that share an LSN are deleted either all or not at all, because the connector's offset
+-- Deletes the spilled changes that the relay has delivered or held. The changes of a transaction that share an LSN are
+-- deleted either all or not at all, because the connector's offset
 -- identifies such a change by its number among them. Delivered retained rows that are older than the slot are marked as
 -- published here. outbox_mark_published never marks such rows, so they would otherwise be reported as missed.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)

@@ -1,7 +1,8 @@
 -- Looks for missed rows, as outbox_missed_rows does, but examines only 1,000 rows per call. The candidates are the
 -- unpublished rows that were written before the slot could see them. A candidate is missed unless it is a fallback row or a
--- held event. When the relay calls this function ("advances"), it stores a bookmark after the candidates that are not
--- missed, and the next call continues there. A missed row behind a large backlog is therefore found even if the backlog
+-- held event. When the relay calls this function ("advances"), it stores the position after the candidates that are not
+-- missed as a bookmark, and the next call continues there. A missed row behind a large backlog is therefore found even if
+-- the backlog
 -- does not shrink.
 CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
 LANGUAGE plpgsql

@@ -1,6 +1,6 @@
 -- Returns the code and the message of the first problem with an outbox's adopted tables (see outbox_adopt), relay, slot or
--- publication, or
--- NULLs if there is none.
+-- publication, or NULLs if there is none. A missing or unusable slot is reported only if the outbox is in use, because the
+-- migrations always create the table "outbox", even where only other outboxes are used.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

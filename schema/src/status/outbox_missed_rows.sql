@@ -1,5 +1,6 @@
 -- Counts the missed rows of an outbox. These are the unpublished rows that were written before the slot could see them,
--- which means that their position is at most outbox_baseline. Fallback rows and held events do not count, because the relay
+-- which means that their position is at most the result of the function outbox_baseline. Fallback rows and held events do
+-- not count, because the relay
 -- sends them from the tables.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint

@@ -1,4 +1,6 @@
--- Records the explicit topics that a relay has declared. During a rolling deployment, polling relays with different lists
+-- Records the explicit topics that a relay has declared in its setting explicit.topics. These are the topics that a writer
+-- may name for an event, instead of the topic that the aggregate type selects. During a rolling deployment, polling relays
+-- with different lists
 -- run side by side. Each relay keeps renewing its own list, and writers may use the topics of all these lists. A list that
 -- has not been renewed for a minute is deleted.
 CREATE FUNCTION outbox_note_topics(outbox regclass, relay text, listed text[]) RETURNS void

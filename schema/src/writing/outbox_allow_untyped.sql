@@ -1,7 +1,8 @@
 -- Adds a form of each write function that takes six text arguments. Without it, a call with six untyped arguments is
--- ambiguous, because it fits the form for one event and the form for arrays equally well. PostgreSQL prefers only a form
--- that takes six text arguments to both of them. However, it also chooses that form if a call gives a type for just one of
--- the first three arguments. A driver would then infer text for the last three, and could no longer pass a JSON object or a
+-- ambiguous, because it fits the form for one event and the form for arrays equally well. The only form that PostgreSQL
+-- prefers to both of them is a form with six text arguments. However, PostgreSQL also chooses the text form if a call gives
+-- a type for just one of the first three arguments. A driver would then infer text for the last three, and could no longer
+-- pass a JSON object or a
 -- UUID. This form is therefore created only on request.
 CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE

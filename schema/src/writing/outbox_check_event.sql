@@ -5,9 +5,11 @@
 -- value in published_at is not enough to skip them, because CDC also publishes a row that is inserted with that column set.
 -- A row is checked again when its published_at is reset to NULL.
 --
--- Each rule has a placeholder constraint, CHECK (true), and the table's owner switches the rule off by dropping or
--- replacing that constraint. A missing placeholder does not prove this intent if a placeholder has been renamed, or if the
--- snapshot is from before outbox_merge_constraints ran. In these cases, the rule still applies.
+-- outbox_merge_constraints makes the table call this function, and leaves a placeholder constraint, CHECK (true), for each
+-- rule. The table's owner switches a rule off by dropping or replacing its placeholder. A placeholder can also seem to be
+-- missing because it has been renamed, or because the transaction's snapshot is from before outbox_merge_constraints ran.
+-- In these two cases, the rule still applies. The worker of a logical replication subscription passes 0 as "outbox". Its
+-- rows are accepted, because the publishing database has checked them.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean

@@ -1,4 +1,5 @@
--- Creates an overload of <table><mode> that converts its arguments and calls the existing form. The overload is given the
+-- Creates an overload of the write function <table><mode>, where "mode" is a suffix such as _write. The overload converts
+-- its arguments, and calls the existing form that has the argument types wrapped_types. The overload is given the
 -- owner and the privileges of that form. Nothing happens if the overload already exists, or if the form to be called is
 -- missing.
 CREATE FUNCTION outbox_create_overload(

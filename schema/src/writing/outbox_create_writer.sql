@@ -1,6 +1,6 @@
 -- Creates or replaces one form of the write function <table><suffix>: the row form, which writes one event, or the array
--- form. A function that exists keeps its privileges. A function that would not change is left alone, because an event
--- trigger may refuse DDL to the relay that calls this.
+-- form, which writes several. A function that exists keeps its privileges. A function that would not change is not
+-- replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
 --
 -- It fails if a function with this name is not ours, even if its argument types differ, because PostgreSQL would call that
 -- function instead of ours whenever it fits a caller's arguments better. It also fails if a function of ours belongs to a

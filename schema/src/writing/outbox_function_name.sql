@@ -1,5 +1,5 @@
 -- Returns the qualified name of the function that writes to an outbox in the given mode. A partitioned outbox has no
--- _write, so it gets _append instead.
+-- function <table>_write, so for such an outbox the name of <table>_append is returned instead.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

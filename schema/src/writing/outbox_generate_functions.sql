@@ -1,5 +1,7 @@
--- Generates all write functions of an outbox, including their wrappers and overloads. It also relaxes the table's
--- constraints for binary payloads, and creates its replay trigger.
+-- Generates all write functions of an outbox, including their wrappers and overloads. It first relaxes the table's
+-- constraints for binary payloads, because <table>_emit contains a copy of the constraints. It also creates the trigger
+-- that publishes a row again when its published_at is set to NULL. The overload for an array of text IDs takes its other
+-- arrays as varchar[]. A call that leaves only the IDs untyped therefore still resolves to the form with uuid[].
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -65,8 +67,10 @@ $function$;
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
 -- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and
--- tombstones. It edits the existing conditions, so a size limit that was changed stays. Every row meets the new
--- conditions, so NOT VALID only saves the scan.
+-- tombstones. It edits the existing conditions, so a size limit that the user has changed is kept. The new constraints are
+-- added as NOT VALID only to avoid a scan of the table, since every existing row meets them. The function first takes a
+-- lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers do queue behind the lock
+-- request of ALTER TABLE, so that request times out after 200 ms.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -96,8 +100,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Creates a function that calls <table><mode>. The new function is given the owner and the privileges of the function that
--- it calls.
+-- Creates a wrapper, such as <table>_write_bytes, that calls the write function <table><mode>. "mode" is a suffix such as
+-- _write. The wrapper is given the owner and the privileges of the function that it calls. A wrapper that would not change
+-- is not replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -3,7 +3,9 @@
 -- not read an event in that mode, the generated function writes the event in a mode that the relay can read.
 --
 -- Logical decoding messages are used only with one shard, because every shard would publish every message. They are also
--- not used if a constraint of the table reads a column that a message lacks.
+-- not used if a constraint of the table reads a column that a message lacks. On PostgreSQL 15 and later, the generated
+-- _write and _emit functions set stats_fetch_consistency to none. Without that setting, a long transaction would keep
+-- seeing the slot's statistics as it first read them.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

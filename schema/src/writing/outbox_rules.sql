@@ -1,5 +1,6 @@
 -- Lists the check constraints of an outbox. PostgreSQL prints a date, time or interval in a constraint according to the
--- session's settings. This function fixes those, so that sessions in different regions generate the same write functions.
+-- session's settings. This function uses fixed values for those settings, so that sessions in different regions generate
+-- the same write functions.
 CREATE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres'

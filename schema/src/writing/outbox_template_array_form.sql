@@ -1,4 +1,6 @@
--- Returns the body of a write function's array form, which checks the arguments and then runs the given statements.
+-- Returns the body of a write function's array form, which writes several events. The body checks the arguments and then
+-- runs the given statements. It refuses a read-only transaction, which includes every transaction on a standby, because
+-- PostgreSQL itself would allow a logical decoding message in a read-only transaction.
 -- The statements can rely on six arrays of the same length, no NULL among the IDs, and no header that names a topic.
 --
 -- The generated body must keep the following text, because the tools of earlier releases find an outbox by it:
@@ -7,7 +9,7 @@
 -- The body first searches the text of the headers for our header names, which is cheaper than parsing them. It also parses
 -- headers that contain a Unicode escape, because an escape could spell such a name. For a JSON payload with an explicit
 -- topic, the body checks the size itself, because the table's constraint would apply the higher limit that is meant for
--- Base64.
+-- binary payloads in Base64.
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

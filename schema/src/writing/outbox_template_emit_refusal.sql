@@ -1,5 +1,7 @@
 -- Returns a statement that refuses every logical decoding message, if the outbox has a constraint that cannot be
--- checked for a message. Otherwise it returns NULL.
+-- checked for a message. It returns NULL if there is no such constraint. A constraint cannot be checked if it uses a column
+-- that a message lacks. Nor can it be checked if it is a renamed placeholder. outbox_merge_constraints leaves a
+-- placeholder, CHECK (true), for each standard rule, and only the placeholder's name identifies the rule.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,7 @@
--- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The rules are
--- those of the table, read from the catalog when the function is generated, and applied in PostgreSQL's order: columns
--- that must not be null, then constraints by name.
+-- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The statements
+-- check each event against the constraints of the outbox table, which are read from the catalog when the function is
+-- generated. The checks run in the order that PostgreSQL uses for a row: first the columns that must not be null, then the
+-- check constraints in the order of their names.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
 -- Returns the values for the placeholders in the templates of a write function. Each write function has a row form for
--- one event, and an array form. Both are filled from the same templates, and these parts are all that differs.
+-- one event, and an array form for several events. Both forms are generated from the same templates, and differ only in
+-- these values.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

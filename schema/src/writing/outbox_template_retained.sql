@@ -1,4 +1,6 @@
--- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them.
+-- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them. If the outbox's slot has
+-- been retired, which means dropped on purpose, the statements also flag the rows as fallback rows, so that the next relay
+-- reads them from the table.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

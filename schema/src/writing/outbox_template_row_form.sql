@@ -1,5 +1,7 @@
--- Returns the body of a write function's row form, around the given statements. Nearly every call writes one event, so
--- this form builds no arrays. It passes a call that may have to be refused to the array form, which reports the reason.
+-- Returns the body of a write function's row form, which writes one event by running the given statements. Nearly every
+-- call writes one event, so for speed this form builds no arrays. If a call may have to be refused, the row form passes it
+-- to the array form, which is the overload for several events. The array form then decides, and reports the reason for a
+-- refusal.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

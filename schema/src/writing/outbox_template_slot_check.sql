@@ -2,7 +2,11 @@
 -- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
 -- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
 --
--- A pooled connection finds its cache expired at nearly every write, so one query evaluates all conditions.
+-- A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
+-- evaluates all conditions in one query. The cached result expires with the current second or WAL segment, which requires
+-- reading the current LSN. Aurora has no current LSN unless logical replication is on, so the LSN is read only if the slots
+-- have decoded a transaction, which proves that it is on. The block under IF false never runs. It only keeps the names of
+-- the slots and publications in the function's source, where outboxctl finds them if the registry has been truncated.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -74,8 +78,9 @@ $function$;
 COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 
 -- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
--- of the query that checks the slots, and decide_copying has the statements that follow a successful check. The answer
--- "copy" always comes from outbox_needs_copies, which is expensive, so the fragments avoid calling it where they can.
+-- of the query that checks the slots, and decide_copying has the statements that follow a successful check. Only
+-- outbox_needs_copies can decide that copies are needed. That function is expensive, so the fragments avoid calling it
+-- where they can.
 CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,8 @@
 -- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
 -- the WAL, so the table stays empty.
 --
--- The function turns sequential scans off, because the planner prefers one on an empty table. See
+-- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
+-- delete from a table that it considers empty. See
 -- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
 CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE

@@ -18,7 +18,7 @@ CREATE TABLE outbox (
   -- conditions again for each INSERT, so long conditions cost more than long values.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
-  -- Kafka allows 249 characters, '.events' takes 7.
+  -- Kafka allows 249 characters in a topic name, and the suffix '.events' takes 7 of them.
   CONSTRAINT outbox_aggregate_type_topic_length CHECK (length(aggregate_type) <= 242),
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
@@ -28,8 +28,9 @@ CREATE TABLE outbox (
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
     silent => true)),
-  -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. The text is
-  -- measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072. A binary payload is stored as
+  -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. They measure the
+  -- text instead of the stored form, because the JSON number 1e131071, for example, is stored in a few bytes but sent as
+  -- 131,072 digits. A binary payload is stored as
   -- Base64, which is a third longer.
   CONSTRAINT outbox_payload_size CHECK (
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
@@ -40,10 +41,10 @@ CREATE TABLE outbox (
 -- Transient rows are inserted with published_at set, so they never touch this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
--- Makes autovacuum run early and at full speed, because a transient table consists of dead rows. The default threshold, 20
--- % of the live rows, does not suit a table that has no live rows, and the default cost delay lets the table grow faster
--- than it is cleaned. The
--- server setting autovacuum_naptime decides how often the launcher checks at all.
+-- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
+-- threshold, 20% of the live rows, does not suit a table that has no live rows, and the default cost delay lets the table
+-- grow faster than it is cleaned. The server setting autovacuum_naptime still decides how often autovacuum checks the
+-- table.
 ALTER TABLE outbox SET (
   autovacuum_vacuum_scale_factor = 0,
   autovacuum_vacuum_threshold = 1000,
@@ -53,8 +54,9 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- Finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at, the now() of
--- one transaction, whereas the two differ in rows that are published later. So a transient insert never touches this
+-- This index finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at,
+-- because both are the now() of the same transaction, whereas the two differ in rows that are published later. So a
+-- transient insert never touches this
 -- index. See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 

@@ -13,10 +13,7 @@ import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 
 /**
- * True for an insert into an outbox table. It recognizes one by Debezium's envelope and the table's
- * columns, never by the topic, so that a renamed prefix, schema or table needs no change here. A
- * topic pattern that no longer matched would send every event to Debezium's raw topic without an
- * error.
+ * A Kafka Connect predicate that matches inserts into an outbox table. It recognizes such an insert by Debezium's envelope and the table's columns, so renaming the topic prefix, the schema or the table needs no change to the predicate. Matching the topic name instead would be risky: after such a rename, the pattern would fail to match, and every event would go to Debezium's topic for the table without an error.
  *
  * <p>Safe for use by many threads; does no I/O.
  *
@@ -57,7 +54,7 @@ public final class IsOutboxInsert<R extends ConnectRecord<R>> implements Predica
   /**
    * Called by Connect once, before the first record.
    *
-   * @throws ConfigException if there is any key: this predicate has none
+   * @throws ConfigException if any setting is given, because this predicate has no settings
    */
   @Override
   public void configure(Map<String, ?> settings) {
@@ -67,7 +64,7 @@ public final class IsOutboxInsert<R extends ConnectRecord<R>> implements Predica
   /**
    * Returns whether the record adds a row to an outbox.
    *
-   * @throws DataException if it is a change of another table, with its name
+   * @throws DataException if the record is a change of a table that is not an outbox; the message names that table
    */
   @Override
   public boolean test(R record) {

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks each outbox insert for what EventRouter, the converters, the producer or the broker would reject, before any of them sees the insert. An event that can't be sent fails the task, or goes to a
+ * Checks each outbox insert for what Debezium's EventRouter transform, the converters, the producer or the broker would reject, before any of them sees the insert. An event that can't be sent fails the task, or goes to a
  * quarantine topic. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
  *
  * <p>A record that is passed on is the same object, and no input is ever changed. Safe for use by
@@ -163,8 +163,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Called by Connect once, before the first record.
    *
-   * @throws ConfigException if a value is invalid, a key unknown, or no topic can be named after a
-   *     listed aggregate type
+   * @throws ConfigException if a value is invalid, a key is unknown, or a type in {@code aggregate.types} does not give a valid topic name
    */
   @Override
   public void configure(Map<String, ?> settings) {
@@ -183,9 +182,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns the given record if nothing is wrong with it, a record for the quarantine topic in its
-   * place, or null for a probe, a change of an outbox table that adds no row, or a heartbeat whose
-   * offset would skip events.
+   * Returns the given record if nothing is wrong with it. If the event is invalid and the policy is to quarantine, returns a record for the quarantine topic instead. Returns null, which drops the record, for a probe, for a change of an outbox table that adds no row, and for a heartbeat whose offset would skip events.
    *
    * @throws DataException if the event breaks a rule and the policy is to fail, if the table lacks
    *     a column, or if the record is a change of another table; the same record fails again until
@@ -218,9 +215,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   /**
    * Recognizes a heartbeat of Debezium's {@code PostgresConnector} that has started without an
-   * offset, and has read nothing from the slot so far. Its offset has the end of the WAL instead of
-   * the slot's position. If Connect stored that, the next task would start there. Connect stores no
-   * offset for a record that an SMT drops.
+   * offset, and has read nothing from the slot so far. The offset of such a heartbeat has the end of the WAL instead of the slot's position. If Connect stored that offset, the next task would start there, and skip the events in the slot. The guard therefore drops the heartbeat, because Connect stores no offset for a record that an SMT drops.
    */
   private boolean isHeartbeatBeforeFirstRead(R record) {
     if (!(record instanceof SourceRecord source)
@@ -256,7 +251,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Quarantines a message that has an outbox prefix, or fails the task. {@code OutboxMessage}
+   * Quarantines a logical decoding message that has an outbox prefix, or fails the task. {@code OutboxMessage}
    * converts every valid message to a row before this SMT. If a valid message arrives here, the chain is misconfigured and the message is not at fault. Such a message therefore always fails the task, and is never quarantined.
    */
   private R rejectMessage(R record, LogicalMessage message) {

@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives the record of an outbox insert its headers: event id, event type and the members of the
- * headers column. It goes before EventRouter, which unwraps the row and adds the header {@code id}.
+ * headers column. Put this SMT before Debezium's EventRouter transform, which unwraps the row and adds the header {@code id}.
  * Any other record is returned unchanged, as the same object.
  *
- * <p>The input is never changed, and applying it twice gives equal records. Safe for use by many
+ * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by many
  * threads once configured; does no I/O.
  *
  * @param <R> record type; change events come from source connectors
@@ -123,10 +123,9 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns a new record with headers for an outbox insert, null for a probe, and the given one for
-   * all others.
+   * Returns a new record with headers for an outbox insert, or null for a probe. Any other record is returned unchanged.
    *
-   * @throws DataException if the row breaks the outbox table's contract; the same record fails
+   * @throws DataException if the row is not a valid outbox row, for example because it lacks a column or has invalid headers; the same record fails
    *     again until the row, the table or the settings change
    */
   @Override
@@ -136,7 +135,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
       counters.passed.increment();
       misplacement.warnIfRouted(record);
       misplacement.warnIfOtherOutbox(record);
-      return record; // heartbeat, tombstone, delete or another table: not ours to change
+      return record; // Heartbeats, tombstones, deletes and other tables' changes pass unchanged.
     }
     if (counters.probes.drops(row.get())) {
       return null; // a probe gets here only if the chain has no OutboxGuard to drop it
@@ -171,7 +170,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      return record; // this SMT ran before, and replaced the row's UUID with the original ID
+      return record; // This SMT has already run, and replaced the UUID with the adopted row's ID.
     }
     return record.newRecord(
         record.topic(),

@@ -21,15 +21,11 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change record that Debezium would produce for an insert of the same event. It goes first in the chain. Any other record is
- * returned as the same object. That includes a message with an outbox prefix that is not a valid
- * event, which {@code OutboxGuard} handles.
+ * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change record that Debezium would produce for an insert of the same event. Any other record is returned as the same object. That includes a message with an outbox prefix that is not a valid event, which {@code OutboxGuard} handles. Put this SMT first in the connector's chain of transforms.
  *
- * <p>The form of an event is strict: a JSON object of exactly the six members that {@code
- * outbox_emit} writes, in its order and spelling, in UTF-8, with nothing before, between or after
- * them, and with text that jsonb can hold.
+ * <p>A message is a valid event only if it is a JSON object in UTF-8 with exactly the six members that {@code outbox_emit} writes, in the same order and spelling. Nothing may come before, between or after these members, and their text must be storable in PostgreSQL's type jsonb.
  *
- * <p>The input is never changed, and applying it twice gives equal records. Safe for use by many
+ * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by many
  * threads; does no I/O.
  *
  * @param <R> record type; logical messages come from source connectors
@@ -90,7 +86,7 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
   /**
    * Called by Connect once, before the first record.
    *
-   * @throws ConfigException if there is any key: this transformation has none
+   * @throws ConfigException if any setting is given, because this transformation has no settings
    */
   @Override
   public void configure(Map<String, ?> settings) {
@@ -108,8 +104,7 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
    * Returns the insert's change record for a message that holds an event, and any other record
    * unchanged.
    *
-   * @throws DataException if the connector delivers a message's content as text; no content of a
-   *     message ever leads to an exception
+   * @throws DataException if the connector is configured to deliver a message's content as text instead of bytes. A malformed message never causes an exception.
    */
   @Override
   public R apply(R record) {

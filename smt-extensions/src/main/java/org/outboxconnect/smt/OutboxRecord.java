@@ -21,8 +21,7 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Sends an event with an explicit topic to that topic. It follows EventRouter, never changes its
- * input, and is thread-safe.
+ * Sends an event with an explicit topic to that topic. An explicit topic is a topic that the writer has named, instead of the topic that the aggregate type selects. Put this SMT after Debezium's EventRouter transform. It never changes its input, and is thread-safe.
  *
  * @param <R> record type
  */

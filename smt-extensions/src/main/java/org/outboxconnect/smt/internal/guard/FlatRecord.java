@@ -23,7 +23,7 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
- * Builds a record that contains only strings and fits the producer's size limit. A value that is
+ * Builds a record for the quarantine topic that contains only strings and fits the producer's size limit. A value that is
  * too long is replaced by its length and SHA-256. Used on one thread for one record.
  */
 final class FlatRecord {
@@ -43,7 +43,7 @@ final class FlatRecord {
   private final Map<String, String> pieces = new LinkedHashMap<>();
   // The original bytes of each piece whose content is not the UTF-8 of its text.
   private final Map<String, byte[]> originals = new HashMap<>();
-  // The headers that are never left out: they are short, or created here.
+  // The headers that this class adds and never leaves out, such as the length of an omitted piece.
   private final Headers kept = new ConnectHeaders();
   private Headers given = new ConnectHeaders();
   private PayloadFormat format = PayloadFormat.JSON;
@@ -66,8 +66,7 @@ final class FlatRecord {
   }
 
   /**
-   * Adds a string derived from other bytes. If it is replaced, the length and hash are those of the
-   * bytes.
+   * Adds a value whose text was derived from the given original bytes, for example as Base64. If the value has to be left out, the length and hash that replace it are those of the original bytes.
    */
   void piece(String name, String text, byte[] original) {
     pieces.put(name, text);
@@ -84,13 +83,13 @@ final class FlatRecord {
     }
   }
 
-  /** Adds a header that is never left out, of no more than a few hundred bytes. */
+  /** Adds a header that is never left out. Its text must therefore not exceed a few hundred bytes. */
   void header(String name, String text) {
     kept.addString(PREFIX + name, text);
   }
 
   /**
-   * Builds the record that replaces the given one, whose key and partition it does not keep.
+   * Builds the record to send instead of the given record. The new record does not keep the key and the partition of the given record.
    *
    * @param maxBytes the limit for key, value and headers together, at least {@link
    *     RuleSettings#LEAST_BYTES}

@@ -11,7 +11,7 @@ import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.row.ProbeFilter;
 
-/** The guard's counters, which also track the first occurrence of each case. Thread-safe. */
+/** The counters of the SMT {@code OutboxGuard}. They also report the first occurrence of each violated rule and of each dropped operation, so that the guard logs a warning only once for each. Thread-safe. */
 public final class GuardCounters {
 
   private static final String OTHER = "other";
@@ -65,7 +65,7 @@ public final class GuardCounters {
     return seen.add(rule);
   }
 
-  /** Counts a change that was dropped; true for the first of its operation. */
+  /** Counts an update, delete or other change that was dropped, and returns true if it is the first dropped change with this operation. */
   public boolean dropped(String operation) {
     String known = dropped.containsKey(operation) ? operation : OTHER;
     Objects.requireNonNull(dropped.get(known)).increment();

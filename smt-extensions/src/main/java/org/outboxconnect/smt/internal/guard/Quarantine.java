@@ -10,15 +10,14 @@ import org.outboxconnect.smt.internal.row.GuardHost;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Builds the quarantine records of events that cannot be sent. They are flat records of strings,
- * which any string converter can write, with all columns of the row and the reason. Immutable.
+ * Builds the quarantine records of events that cannot be sent. Such a record has all columns of the row, and the reason why the event cannot be sent. It consists only of strings, so any string converter can write it. Immutable.
  *
  * @param topic the quarantine topic
  * @param maxBytes the limit for such a record's key, value and headers together
  */
 public record Quarantine(String topic, int maxBytes) {
 
-  /** The record to send in place of the event's. */
+  /** Returns the quarantine record to send in place of the event's own record. */
   public <R extends ConnectRecord<R>> R take(R record, CapturedRow row, Violation violation) {
     FlatRecord flat = new FlatRecord(record.headers());
     for (Column column : Column.values()) {
@@ -35,7 +34,7 @@ public record Quarantine(String topic, int maxBytes) {
     return replacement;
   }
 
-  /** The record to send in place of a message that holds no event. */
+  /** Returns the quarantine record to send in place of a logical decoding message that is not a valid event. */
   public <R extends ConnectRecord<R>> R take(
       R record, LogicalMessage message, Violation violation) {
     FlatRecord flat = new FlatRecord(record.headers());

@@ -1,5 +1,5 @@
 /**
- * The guard's metrics, and the quarantine records of invalid events.
+ * The metrics of the SMT {@code OutboxGuard}, and the quarantine records of invalid events.
  *
  * <p>A quarantine record must stay within the size limit, even if the event was quarantined for exceeding it. The record's longest values are therefore replaced by their length and SHA-256 until it fits. These are enough to recognize a copy of the value that is found elsewhere.
  */

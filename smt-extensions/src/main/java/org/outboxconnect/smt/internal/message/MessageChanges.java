@@ -11,11 +11,10 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
 import org.outboxconnect.smt.internal.wal.MessageTable;
 
 /**
- * Builds the change record that an insert of the same event into the outbox table would produce.
+ * Converts a logical decoding message that holds an event into the change record that Debezium would produce for an insert of the same event into the outbox table.
  *
  * <p>Schemas are created once per outbox, because later SMTs recognize a table by the identity of
- * its schema. Only the last few are cached, because outbox names come from prefixes that any role
- * can write. Thread-safe.
+ * its schema. Only the schemas of the last few outboxes are cached. The outbox name comes from the message's prefix, and any database role can write messages with arbitrary prefixes, so an unlimited cache could grow without bound. Thread-safe.
  */
 public final class MessageChanges {
 

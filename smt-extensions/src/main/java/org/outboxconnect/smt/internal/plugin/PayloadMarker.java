@@ -12,19 +12,19 @@ import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
  * Carries an event's {@link PayloadFormat} from its row to {@code OutboxConverter}, as a Connect
- * header. The row's column {@code headers} has a marker if the payload is binary or a tombstone. A task copies this marker to a header of the record only if its connector uses that converter. If an SMT finds the marker in the row but not in the record, nothing would decode the payload, and its stored text would be published instead of the real value.
+ * header. The row's column {@code headers} has a marker if the payload is binary or a tombstone. The connector's task copies this marker to a header of the record only if its connector uses that converter. If an SMT finds the marker in the row but not in the record, nothing would decode the payload, and its stored text would be published instead of the real value.
  */
 public final class PayloadMarker {
 
   private PayloadMarker() {}
 
-  /** The format that a task has noted in a record's headers. */
+  /** Returns the format that the marker in a record's headers names, or JSON if there is no marker. */
   public static PayloadFormat inRecord(Headers headers) {
     Header header = headers.isEmpty() ? null : headers.lastWithName(PayloadFormat.MARKER);
     return header == null ? PayloadFormat.JSON : PayloadFormat.named(header.value());
   }
 
-  /** Notes the format, unless it is JSON. */
+  /** Adds the marker for this format to the headers. JSON needs no marker. */
   public static void addTo(Headers headers, PayloadFormat format) {
     if (format != PayloadFormat.JSON) {
       headers.addString(PayloadFormat.MARKER, format.marker());
@@ -32,8 +32,7 @@ public final class PayloadMarker {
   }
 
   /**
-   * Notes the format, and also the headers of a producer's record, which Connect's header converter
-   * would alter.
+   * Adds the marker for this format. If the event was written as a Kafka record through {@code OutboxProducer}, this also adds one header that carries all headers of that original record. They are not added as separate headers, because Connect's header converter would alter them.
    */
   public static void addTo(
       Headers headers, PayloadFormat format, Envelope.@Nullable Original original) {
@@ -55,7 +54,7 @@ public final class PayloadMarker {
     }
   }
 
-  /** The error of a connector that cannot carry the event. */
+  /** Creates the error for a binary payload or a tombstone that the connector is not configured to publish. */
   public static DataException unsupported(Object event, PayloadFormat format) {
     return new DataException(
         "Cannot send %s: it %s, which this connector cannot carry. The event is not lost. [Hint: use OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, as in connector-configs]"

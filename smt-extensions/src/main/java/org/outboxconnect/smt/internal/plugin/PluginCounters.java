@@ -7,7 +7,7 @@ import org.apache.kafka.common.metrics.Gauge;
 import org.apache.kafka.common.metrics.PluginMetrics;
 
 /**
- * Counts what a plugin does, for as long as it lives. Connect shows the counters as metrics of the
+ * Counts what a plugin does, for the lifetime of the plugin. Connect shows the counters as metrics of the
  * group {@code plugins}, tagged with connector, task and alias, and removes them when it closes the
  * plugin. Outside a worker they still count, but are not exposed.
  *
@@ -36,9 +36,9 @@ public final class PluginCounters {
   }
 
   /**
-   * Declares one of several counters of a name, told apart by tags.
+   * Declares one of several counters that have the same name and differ in their tags.
    *
-   * @param tags a small fixed set of values, none of Connect's own: connector, task, transformation
+   * @param tags the tags, whose values must come from a small fixed set. They must not include the tags that Connect adds itself: connector, task and transformation.
    */
   public LongAdder counter(String name, String description, Map<String, String> tags) {
     return counters.computeIfAbsent(

@@ -7,8 +7,7 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The version that our plugins report to Connect. It comes from a resource that the build fills in;
- * without that resource, this fails instead of guessing, and so do the build's tests.
+ * The version that our plugins report to Connect. It comes from a resource that the build fills in. If that resource is missing, this class throws instead of guessing a version, which also makes the build's tests fail.
  */
 public final class PluginVersion {
 

@@ -15,7 +15,7 @@ public final class SingleRelease {
 
   private SingleRelease() {}
 
-  /** Throws a {@link ConnectException} that names the releases and their jars. */
+  /** Throws a {@link ConnectException} if the plugin's folder has jars of several releases. The message names the releases and their jars. */
   public static void require() {
     if (MIXED.isPresent()) {
       throw new ConnectException(MIXED.get().message());

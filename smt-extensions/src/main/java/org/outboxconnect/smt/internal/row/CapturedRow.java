@@ -91,7 +91,7 @@ public final class CapturedRow implements OutboxRow {
             .formatted(this, column, row.schema().fields().stream().map(Field::name).toList()));
   }
 
-  /** Names the event by its id, table, topic and position, for messages. */
+  /** Names the event by its ID, table, topic and LSN, for error and log messages. */
   @Override
   public String toString() {
     return "event [%s] of table [%s.%s] on topic [%s] at LSN [%s]"
@@ -118,8 +118,7 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Whether the ID is short and printable. The IDs of a table without our constraints must not
-   * flood a log.
+   * Whether the ID is short and printable. A table without our constraints can have IDs of any length and content, which must not flood a log.
    */
   private static boolean isLegible(String id) {
     return id.length() <= LONGEST_ID && id.chars().allMatch(c -> c > ' ' && c <= '~');

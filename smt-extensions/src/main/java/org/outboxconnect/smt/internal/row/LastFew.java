@@ -13,13 +13,12 @@ import java.util.function.IntFunction;
 public final class LastFew<E> {
 
   /**
-   * The most entries. It is more than a connector ever has in use: a table or two, each with one
-   * schema at a time.
+   * The maximum number of entries. The cache is used for the schemas of tables, and a connector needs fewer entries than this: it reads a table or two, each with one schema at a time.
    */
   public static final int CAPACITY = 16;
 
   private final IntFunction<E[]> array;
-  private volatile E[] entries; // never changed in place
+  private volatile E[] entries; // add() replaces the array, and never changes it
 
   /** Creates an empty cache. The argument creates an array, as {@code Known[]::new} does. */
   public LastFew(IntFunction<E[]> array) {

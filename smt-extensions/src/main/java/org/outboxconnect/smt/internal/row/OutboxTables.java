@@ -8,9 +8,7 @@ import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes outbox inserts among a connector's records. Results are cached for the last few
- * schemas by identity, because comparing schemas by content costs more than the cache saves. A
- * connector uses one schema object per table until the table changes.
+ * Recognizes outbox inserts among a connector's records. The analysis of the last few record schemas is cached. The cache compares schemas by identity, because comparing their content would cost more than the cache saves. That works because a connector uses one schema object per table until the table changes.
  *
  * <p>Thread-safe: if two threads meet a new schema at once, both inspect it, and one result is
  * kept.
@@ -38,8 +36,7 @@ public final class OutboxTables {
   /**
    * Classifies the record.
    *
-   * @throws DataException for a captured change of a table that is not an outbox, with its name.
-   *     Such a record would otherwise go to Debezium's topic for that table while the task stays RUNNING, or be
+   * @throws DataException for a captured change of a table that is not an outbox; the message names that table. Such a record would otherwise go to Debezium's topic for that table while the task stays RUNNING, or be
    *     dropped silently
    */
   public Captured capturedBy(ConnectRecord<?> record) {
@@ -56,7 +53,7 @@ public final class OutboxTables {
       return new Captured.Insert(row);
     }
     String operation = table.operationOf(change);
-    if (!table.isOutbox() || isInsert(operation)) { // Debezium has no insert without a row
+    if (!table.isOutbox() || isInsert(operation)) { // An insert gets here only if it has no row, which Debezium never sends.
       throw table.foreign(change);
     }
     return new Captured.NoInsert(operation, table.nameIn(change));

@@ -7,7 +7,7 @@ package org.outboxconnect.smt.internal.wal;
  */
 final class JsonEscapes {
 
-  private static final int LENGTH = 6; // of a backslash, a u and four digits
+  private static final int LENGTH = 6; // a Unicode escape has a backslash, a u and four digits
 
   private JsonEscapes() {}
 

@@ -37,7 +37,7 @@ public final class LogicalMessage {
 
   /**
    * Returns the message that a record holds. Empty for a record that is not a Debezium logical
-   * decoding message, and for a message with another prefix, including the heartbeat.
+   * decoding message, and for a message whose prefix does not address an outbox, such as a heartbeat that is written as a message.
    */
   public static Optional<LogicalMessage> forOutbox(ConnectRecord<?> record) {
     if (record.value() instanceof Struct change
@@ -54,7 +54,7 @@ public final class LogicalMessage {
   /**
    * The event, or empty if the message is not in the form that {@code outbox_emit} writes. A
    * non-transactional message is not an event either, because it is sent even if its transaction
-   * rolls back. Debezium gives it no transaction ID.
+   * rolls back. Such a message is recognized by the fact that Debezium gives it no transaction ID.
    *
    * @throws DataException see {@link #content()}
    */
@@ -102,7 +102,7 @@ public final class LogicalMessage {
   }
 
   /**
-   * A copy of the content as it was written, which can be any bytes, or empty.
+   * Returns a copy of the content as it was written. The content can be any bytes, and can be empty.
    *
    * @throws DataException if Debezium delivers it as text, which is caused by the connector's
    *     settings and not by the message

@@ -6,7 +6,7 @@ import org.outboxconnect.records.internal.header.JsonCursor;
 import org.outboxconnect.records.internal.header.JsonSyntaxException;
 
 /**
- * The columns of one event as {@code outbox_emit} writes them into a message: one JSON object with
+ * The columns of one event as {@code outbox_emit} writes them into a logical decoding message: one JSON object with
  * these six members in this order, and no whitespace between them. The last two members, headers and payload, are in the text format of jsonb.
  * Headers and payload are copied verbatim, never reformatted.
  *
@@ -32,8 +32,7 @@ public record MessageRow(
 
   /**
    * The deepest nesting that is accepted. PostgreSQL's jsonb parser is recursive. It runs out of
-   * stack before 20,000 levels by default, and before 76,000 at the highest setting for a process
-   * with 8 MB of stack. Deeper text cannot have been jsonb, and breaks consumers' parsers.
+   * stack before 20,000 levels by default, and before 76,000 levels with the highest {@code max_stack_depth} that a process with 8 MB of stack allows. Text that is nested more deeply cannot have come from a jsonb value, and would break consumers' parsers.
    */
   static final int MAX_DEPTH = 80_000;
 
