@@ -22,7 +22,7 @@ import org.outboxconnect.relay.store.StoreSettings;
  * Polls an outbox and publishes its events to Kafka, on a thread of its own. Any number of
  * instances can run: they share the outbox, and take over from each other. Thread-safe.
  *
- * <p>Once started, it retries every failure until it is closed. {@link #health} says why it waits.
+ * <p>Once started, it retries every failure until it is closed. While events cannot be published, {@link #health} reports the reason.
  */
 public final class OutboxRelay implements AutoCloseable {
 
@@ -50,8 +50,7 @@ public final class OutboxRelay implements AutoCloseable {
   /**
    * Stops the relay. It leaves its buckets to the other instances, after waiting up to 3 seconds
    * for events in flight. The last instance first publishes the waiting events, for up to {@link
-   * Builder#drainTimeout}, and warns about the rest. With the default timeout, this method returns
-   * within 10 seconds if a server hangs.
+   * Builder#drainTimeout}, and warns about the rest. With the default timeout, this method returns within 10 seconds if the database or Kafka hangs.
    */
   @Override
   public void close() {
@@ -75,9 +74,7 @@ public final class OutboxRelay implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Sets the application's data source. On PostgreSQL with HikariCP, the relay connects as the
-     * pool does but outside it, and from any other pool it borrows one connection, which it never
-     * returns. On other databases it borrows connections only briefly.
+     * Sets the application's data source. On PostgreSQL with HikariCP, the relay opens its own connection outside the pool, with the pool's settings. On PostgreSQL with any other pool, it borrows one connection and never returns it. On other databases it borrows connections only briefly.
      */
     public Builder dataSource(DataSource dataSource) {
       this.dataSource = requireNonNull(dataSource, "dataSource");
@@ -98,8 +95,7 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * Adds producer settings, such as {@code bootstrap.servers}, TLS, SASL and compression. The
-     * relay overrides those that delivery, order or the records' bytes depend on.
+     * Adds producer settings, such as {@code bootstrap.servers}, TLS, SASL and compression. The relay overrides any setting that affects the delivery guarantee, the order of the records or their serialized bytes.
      */
     public Builder kafka(Map<String, ?> producerSettings) {
       kafka.putAll(producerSettings);
@@ -119,7 +115,7 @@ public final class OutboxRelay implements AutoCloseable {
 
     /**
      * Sets how long {@link OutboxRelay#close} publishes waiting events if no other relay runs; 10
-     * seconds by default. It gives up if a server fails, or if it makes no progress for half that
+     * seconds by default. The relay gives up earlier if the database or Kafka fails, or if it makes no progress for half that
      * time or 5 seconds, whichever is longer.
      */
     public Builder drainTimeout(Duration timeout) {
@@ -131,7 +127,7 @@ public final class OutboxRelay implements AutoCloseable {
       return this;
     }
 
-    /** Sets a key of the polling connector, such as {@code table} or {@code topic.pattern}. */
+    /** Sets a relay setting, such as {@code table} or {@code topic.pattern}. The keys are those of the polling connector's configuration. */
     public Builder setting(String key, String value) {
       settings.put(requireNonNull(key, "key"), requireNonNull(value, "value"));
       return this;

@@ -8,10 +8,10 @@ import org.outboxconnect.client.internal.TestResets;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
- * An outbox as the catalog describes it.
+ * Describes an outbox as it is found in PostgreSQL's system catalog. {@link OutboxRecorder} uses this description to record the events that a test commits.
  *
  * @param name the table's name, schema-qualified and quoted for SQL
- * @param triggerFunction the name of the recorder's trigger function, in the same form
+ * @param triggerFunction the name of the trigger function that notifies the recorder of inserted rows, also schema-qualified and quoted
  * @param messagePrefix the prefix of this outbox's logical decoding messages
  * @param emitsMessages whether {@code WAL_MESSAGE} events can bypass the table
  */
@@ -46,13 +46,12 @@ record OutboxTable(
       """;
 
   /**
-   * Matches a quoted or a plain part of a name. A plain part keeps its case, as it does for the
-   * writer.
+   * Matches the schema or the table in a qualified name, with or without double quotes. An unquoted part is not folded to lower case, because {@code OutboxWriter} also keeps its case.
    */
   private static final Pattern PART = Pattern.compile("\"((?:[^\"]|\"\")*)\"|([^\".]+)");
 
   /**
-   * Finds an outbox by name, or fails. The default name also finds the outbox in the schema {@code outbox_connect}, unless the search path has an outbox.
+   * Finds an outbox by name, or fails. If the name is the default, {@code outbox}, and the search path has no such outbox, this method also looks in the schema {@code outbox_connect}.
    */
   static OutboxTable find(Session session, String table) throws SQLException {
     List<OutboxTable> found = read(session, table);
@@ -83,8 +82,7 @@ record OutboxTable(
   }
 
   /**
-   * Makes the outbox accept binary payloads and explicit topics, unless the role lacks the
-   * privilege, or a relay has declared otherwise.
+   * Makes the outbox accept binary payloads and any explicit topic, which is a topic that the event itself names. It does nothing if the current role lacks the privilege, and it does not override what a relay has declared for the outbox.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

@@ -45,8 +45,7 @@ final class SlotFeed implements EventFeed {
 
   @Override
   public List<CommittedEvent> read() throws SQLException {
-    // Commit a write synchronously, because only flushed WAL is decoded. That also flushes earlier
-    // asynchronous commits.
+    // The slot decodes only WAL that has been flushed. Commit a dummy write synchronously, which also flushes the WAL of all earlier asynchronous commits.
     session.execute(
         "SET LOCAL synchronous_commit = local; COMMENT ON PUBLICATION %s IS 'OutboxRecorder'"
             .formatted(name));
@@ -76,7 +75,7 @@ final class SlotFeed implements EventFeed {
             events.add(session.eventOf(counted(change)));
           }
         }
-        default -> {} // begin, commit, origin, type
+        default -> {} // Ignore pgoutput's Begin, Commit, Origin and Type messages.
       }
     }
     return events;
@@ -102,7 +101,7 @@ final class SlotFeed implements EventFeed {
 
   private Map<String, String> readInsert(ByteBuffer change) {
     List<String> names = columns.getOrDefault(change.getInt(), List.of());
-    change.get(); // 'N'
+    change.get(); // the byte 'N', which announces the new row
     change.getShort(); // number of columns
     Map<String, String> row = new HashMap<>();
     for (String column : names) {
@@ -134,8 +133,7 @@ final class SlotFeed implements EventFeed {
   }
 
   /**
-   * Returns every open transaction that has written anything in the database, because a logical
-   * decoding message takes no table lock.
+   * Returns every open transaction that has written anything in the database. Looking only for locks on the outbox table would miss a transaction that has written a logical decoding message, which takes no table lock.
    */
   @Override
   public List<String> openTransactions() throws SQLException {

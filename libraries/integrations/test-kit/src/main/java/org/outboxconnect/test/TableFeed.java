@@ -55,8 +55,7 @@ final class TableFeed implements EventFeed {
   }
 
   /**
-   * Returns the IDs of uncommitted events, which stand for their transactions. SQLite does not show
-   * uncommitted events.
+   * Returns the IDs of uncommitted events, in place of the IDs of their transactions. On SQLite the list is always empty, because SQLite does not show uncommitted rows.
    */
   @Override
   public List<String> openTransactions() throws SQLException {
@@ -74,8 +73,7 @@ final class TableFeed implements EventFeed {
   }
 
   /**
-   * Parses headers as the relay sends them: a value other than a string becomes its JSON text, and
-   * null gives no header.
+   * Parses headers as the relay sends them: a value other than a string becomes its JSON text, and a member whose value is null is left out.
    */
   private static Map<String, String> headers(String json) {
     Map<String, String> headers = new HashMap<>();

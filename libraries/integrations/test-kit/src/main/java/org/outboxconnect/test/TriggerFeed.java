@@ -14,11 +14,11 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /**
- * Receives inserted rows from a trigger. PostgreSQL delivers notifications in commit order and
+ * Receives the rows that are inserted into the outbox, from a trigger that sends them with {@code NOTIFY}. PostgreSQL delivers notifications in commit order and
  * discards them on rollback, at any {@code wal_level}.
  *
  * <p>The trigger stays after {@link #close()}: dropping it would wait for the test's own open
- * transaction, and would blind other recorders. It stores nothing.
+ * transaction, and any other {@link OutboxRecorder} of the same outbox would stop receiving events. The trigger stores nothing.
  */
 final class TriggerFeed implements EventFeed {
 
@@ -27,8 +27,7 @@ final class TriggerFeed implements EventFeed {
   private final String channel;
 
   /**
-   * The parts of an event's JSON that have been received so far. The rest of a concurrent commit
-   * may still be arriving.
+   * The parts of an event's JSON that have been received so far. The trigger splits a long event into several notifications. The parts are kept between reads, because the remaining notifications of a concurrent commit may still be arriving.
    */
   private final StringBuilder json = new StringBuilder();
 
@@ -54,7 +53,7 @@ final class TriggerFeed implements EventFeed {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (SQLException e) {
-      // Another recorder may have installed it in the meantime.
+      // Another recorder may have installed the trigger in the meantime.
       if (!hasTrigger()) {
         throw e;
       }

@@ -1,4 +1,4 @@
-/** Tests of services that write or handle events. They need PostgreSQL, but no Kafka. */
+/** Supports tests of services that write or handle events. Such tests need PostgreSQL, but no Kafka. */
 @NullMarked
 package org.outboxconnect.test;
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param payload JSON text, which is published unchanged unless the headers name another format
  * @param headers a JSON object
  * @param createdAt ISO-8601 with an offset; needed only if {@link StoreSettings#readsCreatedAt}
- * @param invalidField a field that the store cannot read, which parks the event; null if none
+ * @param invalidField the name of a field that the store cannot read, in which case the relay parks the event; null if all fields are readable
  */
 public record EventRow(
     Event event,

@@ -2,7 +2,7 @@ package org.outboxconnect.relay.store;
 
 import java.util.Optional;
 
-/** One outbox. Thread-safe, and its {@code toString} names it without secrets. */
+/** Gives the polling relay access to one outbox. Implementations must be thread-safe, and {@code toString} must name the outbox without revealing secrets. */
 public interface OutboxStore extends AutoCloseable {
 
   /** Checks the outbox, registers the relay, and opens a session that owns no bucket yet. */

@@ -19,17 +19,17 @@ public interface StoreSession extends AutoCloseable {
   /** The number of buckets. */
   int BUCKETS = 64;
 
-  /** Joins the relays that share the buckets, and returns this one's current place among them. */
+  /** Joins the relays that share the buckets, and returns this relay's current place among them. */
   Share share() throws StoreException;
 
   /**
    * Publishes a digest of where this relay sends events, which the other relays see until the
-   * session ends. A later call may replace it or add to it. A store that ignores it cannot detect
+   * session ends. After a later call, the other relays may see only the new digest, or both. A store that ignores this call cannot detect
    * two services that share an outbox by mistake.
    */
   default void declare(int destination) throws StoreException {}
 
-  /** What the other live sessions have declared, each with the name of one of their relays. */
+  /** Returns the digests that the other live sessions have passed to {@link #declare}. Each digest is mapped to the name of one relay that has declared it. */
   default Map<Integer, String> destinations() throws StoreException {
     return Map.of();
   }
@@ -41,18 +41,15 @@ public interface StoreSession extends AutoCloseable {
   void release(Set<Integer> buckets) throws StoreException;
 
   /**
-   * Reads unpublished events. Those of one aggregate come in order, and none comes before an
-   * earlier committed one that the query does not exclude. A store may skip what earlier reads have
+   * Reads unpublished events. The events of one aggregate are returned in order. An event is never returned before an earlier committed event of its aggregate, unless the query excludes that earlier event. A store may skip what earlier reads have
    * returned or excluded, until {@link #rescan}.
    *
-   * @return empty if the query is outdated, because the store has reset its positions or may have
-   *     parked events itself, or an operator has resolved some parked events
+   * @return empty if the query is outdated, in which case the relay reloads the parked events and builds a new query. That happens if the store has reset its positions, if the store may have parked events itself, or if an operator has resolved some parked events.
    */
   Optional<Batch> read(Query query) throws StoreException;
 
   /**
-   * Whether reads of all buckets also return events of different aggregates in order, if one was
-   * committed before the other was written.
+   * Whether reads of all buckets also return events of different aggregates in order, provided that the first event was committed before the second was written.
    */
   default boolean ordersAcrossAggregates() {
     return false;
@@ -67,7 +64,7 @@ public interface StoreSession extends AutoCloseable {
    */
   default void hold(List<Event> events) throws StoreException {}
 
-  /** Makes the next reads consider all unpublished events again, including held ones. */
+  /** Makes the next reads consider all unpublished events again, including those that were passed to {@link #hold}. */
   void rescan();
 
   /** Makes the next read query the database, in a store that skips reads while it seems idle. */
@@ -87,12 +84,12 @@ public interface StoreSession extends AutoCloseable {
    */
   void mark(List<Event> events, boolean confirm) throws StoreException;
 
-  /** Whether the last read has already proved what a confirming {@link #mark} would. */
+  /** Whether the last read has already proved that the session still owns its buckets and that the rows are durable. If so, the relay need not call {@link #mark} with {@code confirm} before it sends them. */
   default boolean isConfirmed() {
     return false;
   }
 
-  /** Opens a second connection that marks during a backlog; empty if there is none. Thread-safe. */
+  /** Opens a second connection that marks events as published during a backlog. Returns empty if the store offers no such connection. Thread-safe. */
   default Optional<Marks> openMarks() throws StoreException {
     return Optional.empty();
   }
@@ -112,7 +109,7 @@ public interface StoreSession extends AutoCloseable {
   boolean awaitCommit(long maxMillis) throws StoreException, InterruptedException;
 
   /**
-   * Tells a store with a change feed what to call, from any thread, when events may have arrived.
+   * Registers a callback for a store that is notified of new events by a change feed. The store may call it from any thread when events may have arrived.
    */
   default void onChange(Runnable wakeUp) {}
 
@@ -121,8 +118,7 @@ public interface StoreSession extends AutoCloseable {
   void close();
 
   /**
-   * A relay's place among those that share the buckets: number {@code index}, from 0, of {@code
-   * count}.
+   * A relay's place among those that share the buckets. There are {@code count} relays, and {@code index} is this relay's number, starting at 0.
    */
   record Share(int index, int count) {}
 
@@ -145,7 +141,7 @@ public interface StoreSession extends AutoCloseable {
       List<String> suspendedTypes,
       Predicate<Event> isSuspended) {
 
-    /** Creates a query that excludes no single partition. */
+    /** Creates a query that does not exclude any events because of an unavailable partition. */
     public Query(
         Set<Integer> buckets,
         List<Event> retries,
@@ -170,7 +166,7 @@ public interface StoreSession extends AutoCloseable {
    *
    * @param retries the requested retries that are still unpublished
    * @param isLast whether there are no further new events
-   * @param heldBack events that the query holds back, and that the store wants to {@link #hold}
+   * @param heldBack events that have to wait according to {@link Query#holdsBack}, and that the store wants the relay to pass to {@link #hold}
    */
   record Batch(List<EventRow> retries, List<EventRow> rows, boolean isLast, List<Event> heldBack) {
 

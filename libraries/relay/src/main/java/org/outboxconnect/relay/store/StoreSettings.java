@@ -6,12 +6,12 @@ import java.util.List;
 /**
  * The settings that a store needs from its relay.
  *
- * @param table the outbox, as the user wrote it
+ * @param table the name of the outbox, exactly as it is configured
  * @param sessionTimeout how long a frozen relay keeps its buckets
- * @param listens whether the store signals commits
+ * @param listens whether the relay waits for the store's notifications of commits, with {@link StoreSession#awaitCommit}
  * @param readsCreatedAt whether rows must include their creation time
- * @param maxBatchBytes a read ends with the event that reaches this size
- * @param maxEventBytes a larger event cannot be sent, so a read returns {@link EventRow#tooLarge}
+ * @param maxBatchBytes the size limit of one read, which ends with the event that brings the total to this size
+ * @param maxEventBytes the size limit of one event. A larger event cannot be sent, so a read returns {@link EventRow#tooLarge} instead of loading it.
  * @param explicitTopics the topics that an event may name as its destination, for a store that shows this list to writers
  */
 public record StoreSettings(

@@ -35,7 +35,7 @@ public final class DynamoDbInbox {
   /**
    * Creates the inbox of one consumer, in a table such as {@code shop.inbox}.
    *
-   * @param retention how long an ID is kept; longer than Kafka can redeliver its event
+   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can redeliver the event
    */
   public static DynamoDbInbox of(String table, String consumer, Duration retention) {
     return new DynamoDbInbox(table, consumer, retention);
@@ -46,8 +46,7 @@ public final class DynamoDbInbox {
    *
    * @param send runs the request: {@code client::transactWriteItems}, or {@link
    *     DynamoDbOutbox#write} to publish events too
-   * @throws TransactionCanceledException if it is cancelled for another cause, such as a condition
-   *     of the handler. Its first reasons are those of the handler's actions
+   * @throws TransactionCanceledException if the transaction is cancelled for any cause other than a duplicate, such as a failed condition of the handler. The exception lists the cancellation reasons of the handler's actions first.
    */
   public InboxOutcome apply(
       UUID id, TransactWriteItemsRequest request, Consumer<TransactWriteItemsRequest> send) {
@@ -65,8 +64,7 @@ public final class DynamoDbInbox {
       send.accept(request.toBuilder().transactItems(actions).build());
       return InboxOutcome.FIRST_TIME;
     } catch (TransactionCanceledException e) {
-      // For a duplicate, the handler's conditions may fail too, because its first run has had its
-      // effect.
+      // Look only at the inbox's own action to recognize a duplicate. The handler's conditions may fail too in that case, because the first delivery has already changed the handler's items.
       if (e.cancellationReasons().size() > own
           && Attributes.CONDITION_FAILED.equals(e.cancellationReasons().get(own).code())) {
         return InboxOutcome.DUPLICATE;

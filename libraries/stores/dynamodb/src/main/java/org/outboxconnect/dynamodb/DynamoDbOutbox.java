@@ -34,11 +34,9 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsResponse
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Adds events to the caller's {@code TransactWriteItems}: they are published if, and only if, it
- * succeeds. Thread-safe.
+ * Adds events to the caller's {@code TransactWriteItems} request. The events are published if, and only if, that transaction succeeds. Thread-safe.
  *
- * <p>It adds one action for each event, and one for the counter of each aggregate. Of two
- * transactions that append to the same aggregate, one is cancelled.
+ * <p>It adds one action for each event, and one for the counter of each aggregate. The <i>counter</i> is an item that holds the aggregate's highest sequence number. If two concurrent transactions append to the same aggregate, one of them is cancelled.
  */
 public final class DynamoDbOutbox {
 
@@ -85,9 +83,8 @@ public final class DynamoDbOutbox {
    * Runs the caller's transaction with these events. If another writer of one of their aggregates
    * was faster, or the transaction was throttled, it tries again up to 11 times.
    *
-   * @param request without a client request token, because each attempt has other items
-   * @throws TransactionCanceledException for any other cause. Its first reasons are those of the
-   *     caller's actions
+   * @param request the caller's transaction. It must not have a client request token, because each attempt writes different items.
+   * @throws TransactionCanceledException if the transaction is cancelled for any other cause, or the last attempt fails. The exception lists the cancellation reasons of the caller's actions first.
    */
   public TransactWriteItemsResponse write(
       TransactWriteItemsRequest request, List<OutboxEvent> events) {
@@ -124,8 +121,7 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Whether only concurrent writers or throttling cancelled a request from {@link #append}. If so,
-   * append to the original request again.
+   * Whether only concurrent writers or throttling cancelled a request from {@link #append}. If so, call {@link #append} again with the original request, and send the result.
    */
   public boolean isConflict(TransactWriteItemsRequest sent, TransactionCanceledException failure) {
     List<CancellationReason> reasons = failure.cancellationReasons();
@@ -153,7 +149,7 @@ public final class DynamoDbOutbox {
 
   /**
    * Records the aggregates whose counter is behind their stored events: the put of an event was
-   * refused, but that of the counter was not. This can happen after a restore, because a backup can hold an event without the change of its counter. A concurrent writer that was faster would have changed both.
+   * refused, but that of the counter was not. This can happen after a restore, because a backup can hold an event without the change of its counter. A faster concurrent writer cannot be the cause, because it would have changed the counter too, and both puts would have been refused.
    */
   private void noteCountersBehind(TransactWriteItemsRequest sent, List<Integer> refused) {
     refused.stream()
@@ -174,8 +170,7 @@ public final class DynamoDbOutbox {
 
   /**
    * Queries the highest sequence number that is stored for an aggregate. Without the privilege to
-   * query, it returns {@code known}, so that each attempt skips the events that the previous one
-   * collided with.
+   * query, it returns {@code known}, which is the highest number that the previous attempt found to be taken. Each attempt then skips at least the numbers with which the previous attempt collided.
    */
   private long highestStored(String aggregate, long known) {
     try {
@@ -235,7 +230,7 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Reserves sequence numbers by adding the counter's action, or extending that of an earlier call.
+   * Reserves sequence numbers by adding an action that advances the aggregate's counter. If an earlier call of {@link #append} has already added such an action to the request, that action is changed instead.
    * Returns the last number that was in use before.
    */
   private long reserve(List<TransactWriteItem> actions, String aggregate, int count) {

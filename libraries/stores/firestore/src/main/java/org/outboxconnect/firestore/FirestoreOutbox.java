@@ -29,7 +29,7 @@ import org.outboxconnect.firestore.internal.FirestoreCollections;
  * Appends events inside the caller's {@code runTransaction}: they are published if, and only if, it
  * commits. Thread-safe.
  *
- * <p>Firestore allows no read after a write, and appending does both. So call it once, <b>after
+ * <p>Firestore allows no read after a write, and appending both reads and writes. So append all events of a transaction in one call, <b>after
  * your reads and before your writes</b>.
  */
 public final class FirestoreOutbox {
@@ -83,7 +83,7 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Appends events in the order of the list. It blocks while it reads their aggregates' counters.
+   * Appends events in the order of the list. It blocks while it reads their aggregates' counters, which are the documents that hold each aggregate's highest sequence number.
    * Let its exceptions propagate, so that Firestore retries after a conflict.
    *
    * @throws IllegalStateException if the transaction has already written, or the outbox is not
@@ -149,8 +149,7 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * The counter document of an aggregate. Its ID is a hash, because a document's ID is short and
-   * cannot contain a slash.
+   * The counter document of an aggregate. Its ID is a hash, because a document's ID is limited in length and cannot contain a slash.
    */
   private DocumentReference counterOf(String aggregate) {
     return counters.document(Hex.sha256(aggregate.getBytes(StandardCharsets.UTF_8)));

@@ -46,7 +46,7 @@ public final class MongoInbox {
   /**
    * Creates the inbox of one consumer, without connecting.
    *
-   * @param retention how long an ID is kept; longer than Kafka can redeliver its event
+   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can redeliver the event
    */
   public static MongoInbox of(
       MongoClient client, String database, String consumer, Duration retention) {
@@ -66,7 +66,7 @@ public final class MongoInbox {
    * Records an event's ID. A duplicate leaves the transaction usable.
    *
    * @throws IllegalStateException if the session has no active transaction, its write concern
-   *     allows a rollback, or the inbox is not installed
+   *     would allow a failover to undo the commit, or the inbox is not installed
    */
   public InboxOutcome record(ClientSession session, UUID id) {
     return recordAll(session, List.of(requireNonNull(id, "id"))).get(0);

@@ -33,7 +33,7 @@ public final class Analysis {
   private final Set<String> outboxWrites = new TreeSet<>();
 
   private enum Effect {
-    /** The code reaches a broker, even if that send is already part of a finding or a relay. */
+    /** The code sends a message to a broker. This effect applies even if the send was already reported as a dual write, or belongs to a hand-written relay. */
     SENDS,
     WRITES,
     /** The code writes, or does something that a transaction may turn into a write. */
@@ -43,7 +43,7 @@ public final class Analysis {
   /**
    * The effects of a routine or call that are passed on to its callers.
    *
-   * @param publishes the messages that are not reported yet
+   * @param publishes the published messages that have not yet been reported as part of a dual write
    * @param notices the sends in exception handlers, and the callbacks of sends, that would share a
    *     caller's transaction
    */
@@ -77,7 +77,7 @@ public final class Analysis {
   }
 
   private Effects effectsOf(Routine routine, int depth) {
-    if (depth < MAX_DEPTH && known.putIfAbsent(routine, new Effects()) == null) { // ends recursion
+    if (depth < MAX_DEPTH && known.putIfAbsent(routine, new Effects()) == null) { // The empty placeholder keeps the analysis of a recursive routine from looping.
       known.put(routine, analyze(routine, depth));
     }
     return known.getOrDefault(routine, new Effects());

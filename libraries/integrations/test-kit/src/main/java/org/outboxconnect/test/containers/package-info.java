@@ -1,4 +1,4 @@
-/** The whole pipeline in Testcontainers. */
+/** Runs PostgreSQL, Kafka and Kafka Connect with the CDC relay in Testcontainers. */
 @NullMarked
 package org.outboxconnect.test.containers;
 

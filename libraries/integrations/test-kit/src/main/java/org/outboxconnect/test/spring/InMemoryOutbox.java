@@ -25,8 +25,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * An {@link Outbox} without a database, for unit tests and slices. It serializes and validates
- * events as the real one does, but needs no transaction. If there is one and it rolls back, its
- * events disappear. Payloads keep the mapper's whitespace and member order. Thread-safe.
+ * events as the real outbox does, but needs no transaction. If an event is published in a transaction that rolls back, the event disappears. Payloads keep the whitespace and member order that the JSON mapper wrote, because no database normalizes them. Thread-safe.
  */
 public final class InMemoryOutbox implements Outbox {
 
@@ -56,7 +55,7 @@ public final class InMemoryOutbox implements Outbox {
           "Cannot publish: the transaction is read-only. [Hint: publish in a read-write transaction]");
     }
     List<OutboxEvent> batch = converter.of(published);
-    var unused = converter.writer().commands(batch); // validates
+    var unused = converter.writer().commands(batch); // called only to validate the events
     List<CommittedEvent> added = batch.stream().map(this::stored).toList();
     events.addAll(added);
     if (TransactionSynchronizationManager.isSynchronizationActive()) {
@@ -76,7 +75,7 @@ public final class InMemoryOutbox implements Outbox {
   private CommittedEvent stored(OutboxEvent event) {
     if (event
         .aggregateType()
-        .startsWith(Envelope.TYPE_PREFIX)) { // an OutboxProducer's record, which is complete only in its stored form
+        .startsWith(Envelope.TYPE_PREFIX)) { // This event is a Kafka record that was sent through an OutboxProducer. Only its stored form has all parts of the record, so build the outbox row and decode that row.
       return StoredEvents.decode(
           converter.writer().rows(List.of(event), Integer.MAX_VALUE).get(0),
           Map.of(PayloadFormat.MARKER, PayloadFormat.BYTES.marker()));
@@ -101,7 +100,7 @@ public final class InMemoryOutbox implements Outbox {
     return TypedEvents.read(committed(), type, codec);
   }
 
-  /** The values of all events for an explicit topic, read with the application's mapper. */
+  /** Returns the payloads of all events that explicitly name this topic, deserialized with the application's JSON mapper. */
   public <T> List<T> committed(String topic, Class<T> type) {
     return TypedEvents.read(committed(), topic, type, codec);
   }

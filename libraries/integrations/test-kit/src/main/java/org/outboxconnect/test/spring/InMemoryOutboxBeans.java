@@ -22,8 +22,7 @@ final class InMemoryOutboxBeans {
   }
 
   /**
-   * Forwards the events of {@code publishEvent} to the outbox, if the starter's listener that does
-   * so is missing, as it is in a slice.
+   * Forwards the events of Spring's {@code publishEvent} to the outbox. The starter's own {@link EventForwarder} normally does that, but a test slice lacks it. If the starter's forwarder is present, this listener does nothing.
    */
   @Bean
   ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(ListableBeanFactory beans) {

@@ -13,7 +13,7 @@ import org.outboxconnect.spring.internal.BeanNames;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** Reads the inbox consumers from the starter, whose registry is not public API. */
+/** Finds the application's inbox consumers in the Spring Boot starter's registry. It uses reflection, because that registry is not public API. */
 final class Listeners {
 
   record Consumer(

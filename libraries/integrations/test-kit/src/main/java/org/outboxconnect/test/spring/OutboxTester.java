@@ -57,14 +57,13 @@ public final class OutboxTester {
     return TypedEvents.read(committed(), type, codec);
   }
 
-  /** The values of all events for an explicit topic, read with the application's mapper. */
+  /** Returns the payloads of all events that explicitly name this topic, deserialized with the application's JSON mapper. */
   public <T> List<T> committed(String topic, Class<T> type) {
     return TypedEvents.read(committed(), topic, type, codec);
   }
 
   /**
-   * Returns all committed events in commit order. Stored payloads are fetched from the {@link
-   * PayloadStore} bean.
+   * Returns all committed events in commit order. If an event holds only a reference to its payload, the payload is fetched from the {@link PayloadStore} bean.
    *
    * @throws AssertionError if the test's own transaction is still open
    */
@@ -97,7 +96,7 @@ public final class OutboxTester {
   /**
    * Delivers an event and then its duplicate to each consumer that reads its topic. Each delivery
    * passes through the inbox and commits a Spring transaction of its own. A listener's exception
-   * rolls it back and reaches the test; there are no retries and no dead letters.
+   * rolls that transaction back and reaches the test; there are no retries and no dead letters.
    *
    * @param event an instance of an {@code @AggregateEvent} class, an {@link OutboxEvent}, a {@link
    *     CommittedEvent}, or an {@link InboxMessage} of any topic
@@ -146,7 +145,7 @@ public final class OutboxTester {
     }
   }
 
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // the try block never uses its resource, and only needs it to be closed
   private void deliver(Listeners.Consumer consumer, InboxMessage message) throws Exception {
     MessageContext context = consumer.context();
     if (consumer.filter().test(message)) {

@@ -17,7 +17,7 @@ final class References {
 
   private References() {}
 
-  /** The event with its own payload and content type, as a listener gets it. */
+  /** Returns the event as a listener receives it, with the original payload and content type in place of the reference. */
   static CommittedEvent resolve(CommittedEvent event, PayloadStore store) {
     if (!PayloadReference.CONTENT_TYPE.equals(event.headers().get(CONTENT_TYPE))) {
       return event;

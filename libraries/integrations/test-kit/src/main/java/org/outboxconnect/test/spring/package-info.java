@@ -1,4 +1,4 @@
-/** Tests of Spring Boot applications that use the starter. */
+/** Supports tests of Spring Boot applications that use the starter. */
 @NullMarked
 package org.outboxconnect.test.spring;
 

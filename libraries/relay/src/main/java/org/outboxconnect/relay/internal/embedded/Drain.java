@@ -62,11 +62,11 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    boolean isDraining = hasBegun; // a read that began before the drain can miss the last commit
+    boolean isDraining = hasBegun; // Checked before the call, because a read that began before the drain can miss the last commit.
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
     } else if (method.getName().equals("rescan")) {
-      // a rescan finds events again, such as cancelled ones
+      // A rescan makes the reads consider all unpublished events again, such as those whose sends were cancelled, so there may be more to read.
       hasReadAll = false;
     }
     try {

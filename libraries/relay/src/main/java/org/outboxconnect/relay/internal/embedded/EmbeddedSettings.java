@@ -80,8 +80,7 @@ public final class EmbeddedSettings extends RelaySettings {
   }
 
   /**
-   * Whether one relay owns all buckets. By default it does if there are explicit topics and the
-   * store keeps their order, because their consumers may rely on the order of a single producer.
+   * Whether one relay owns all buckets. By default, one relay does if explicit topics are configured and the store keeps the order of events across aggregates. An explicit topic is one that the event itself names, as a record from a {@code KafkaTemplate} does. The consumers of such a topic may rely on the order that a single producer gives.
    */
   @Override
   protected boolean wantsOneOwner(boolean keepsOrder) {

@@ -29,8 +29,7 @@ public final class RelayLoop implements AutoCloseable {
   private static final long RECONNECT_SECONDS = 1;
 
   /**
-   * The retry delay after a problem that needs an operator. It is longer, because each attempt may
-   * send events again.
+   * The retry delay after a problem that needs an operator. It is longer than {@link #RECONNECT_SECONDS}, because each attempt may send duplicates of events.
    */
   private static final long RECHECK_SECONDS = 10;
 
@@ -97,8 +96,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Declares the topics and the Kafka cluster to which this relay sends, and fails if another live relay sends the same outbox elsewhere. Waits for Kafka only
-   * if there is another relay's cluster to compare.
+   * Declares the topics and the Kafka cluster to which this relay sends, and fails if another live relay sends the same outbox elsewhere. This method waits for a connection to Kafka only if another relay has declared a cluster, with which this relay's cluster must be compared.
    */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
@@ -147,7 +145,7 @@ public final class RelayLoop implements AutoCloseable {
   private void stop() {
     try {
       Thread.interrupted(); // clear the interrupt, or the producer would not close
-      sender.close(); // before another instance gets the buckets
+      sender.close(); // Stop sending before another instance gets the buckets.
     } finally {
       closeEngine(); // an open session would keep its buckets for as long as the JVM runs
       reports.execute(store::writeErrors);
@@ -167,7 +165,7 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        sender.closeProducer(); // an open producer could deliver records after those of the buckets' next owner
+        sender.closeProducer(); // If the producer stayed open, it could deliver old records after newer ones from the relay that takes over the buckets.
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
           return;
@@ -188,8 +186,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Reconnects to Kafka if the producer settings have changed. It also opens a new session, because
-   * events that are still in flight fail with the old producer.
+   * Reconnects to Kafka if the producer settings have changed. It also opens a new session, because events that are still in flight fail when the old producer is closed. The new session reads those events again.
    */
   private void followSettings() throws StoreException, InterruptedException {
     Engine current = engine;
@@ -233,7 +230,7 @@ public final class RelayLoop implements AutoCloseable {
       Engine current = engine;
       current = current == null ? open() : current;
       lacksKafka = !sender.connect();
-      if (lacksKafka) { // an instance with wrong Kafka settings must not take buckets
+      if (lacksKafka) { // Do not poll, because polling acquires buckets, and an instance with wrong Kafka settings could not publish their events.
         var unused = closed.await(KAFKA_RETRY_SECONDS, TimeUnit.SECONDS);
         return;
       }
@@ -261,7 +258,7 @@ public final class RelayLoop implements AutoCloseable {
       }
     } catch (StoreException | RuntimeException | LinkageError e) {
       if (!(e instanceof StoreException)) {
-        sender.closeProducer(); // a send that has thrown gets no outcome
+        sender.closeProducer(); // The exception may come from a send, and the producer never reports the outcome of a send that has thrown. Start over with a new producer.
       }
       closeEngine();
       var unused = closed.await(note(e), TimeUnit.SECONDS);
@@ -297,7 +294,7 @@ public final class RelayLoop implements AutoCloseable {
     } catch (RuntimeException e) {
       LOG.warn("Cannot close the session, which will expire", e);
     }
-    // An OutOfMemoryError skips this line, so the close is retried and frees the buckets.
+    // This line is deliberately not in a finally block. If close() throws an OutOfMemoryError, the field stays set, so a later call closes the engine again and frees the buckets.
     engine = null;
   }
 

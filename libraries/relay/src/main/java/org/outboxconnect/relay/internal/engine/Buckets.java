@@ -37,7 +37,7 @@ public final class Buckets {
 
   /**
    * The buckets that are being handed over. They are no longer read, but are held until the events
-   * that were in flight are settled.
+   * that were in flight have been marked as published or have failed.
    */
   private final Set<Integer> leaving = new TreeSet<>();
 
@@ -54,17 +54,17 @@ public final class Buckets {
     this.fixedShare = fixedShare;
   }
 
-  /** The fixed share of task {@code index} of {@code count}. */
+  /** Returns the fixed share of the buckets for the Connect task with this index, out of {@code count} tasks. */
   public static Buckets ofTask(int index, int count) {
     return new Buckets(new Share(index, count), LOG);
   }
 
-  /** An equal share among the relays that are running, unless the settings ask for one owner. */
+  /** Returns a share that changes so that the running relays divide the buckets equally, unless the settings ask for one relay to own all buckets. */
   public static Buckets balanced() {
     return new Buckets(null, LOG);
   }
 
-  /** Applies the settings, and warns if explicit topics then have only the order of each key. */
+  /** Decides from the settings whether one relay owns all buckets. Logs a warning if the records of explicit topics, which are topics that the events name themselves, will keep their order only per key. */
   void adapt(RelaySettings settings, boolean storeKeepsOrder) {
     takesAllOrNone = fixedShare == null && settings.wantsOneOwner(storeKeepsOrder);
     boolean isDivided = fixedShare == null ? !takesAllOrNone : fixedShare.count() > 1;
@@ -95,7 +95,7 @@ public final class Buckets {
     return owned;
   }
 
-  /** Takes and gives up buckets, at most once a second. Returns whether those to read changed. */
+  /** Takes and gives up buckets, at most once a second. Returns whether the set of buckets to read has changed. */
   boolean refresh(StoreSession session, Destination destination, InFlight inFlight, long now)
       throws StoreException {
     releaseIfSettled(session, inFlight, now);
@@ -143,8 +143,7 @@ public final class Buckets {
   }
 
   /**
-   * Acquires all buckets or none, because reading only some would send their events ahead of the
-   * others. This relay does not register with the relays that divide the buckets, such as those of earlier releases. They would leave a share free for it, and nobody would read that share. If two relays try at once, the relay that gets bucket 0 goes on to acquire the rest.
+   * Acquires all buckets or none, because reading only some would send their events ahead of the events in the other buckets. This relay does not register with the relays that divide the buckets, such as those of earlier releases. If it registered, they would leave a share free for it. It never takes only a share, so nobody would read those buckets. If two relays try at once, the relay that gets bucket 0 goes on to acquire the rest.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

@@ -39,11 +39,10 @@ public final class Destination {
   }
 
   /**
-   * Declares the destination if it is new. A refused relay declares nothing, so that its retries
-   * cannot get another one refused.
+   * Declares this relay's destination to the other relays, unless it has already done so. If a live relay has another destination, this method fails before it declares anything, so that repeated attempts cannot make a correctly configured relay fail the same check.
    *
    * @param cluster the cluster's ID; null if this relay does not know it
-   * @throws StoreException of this kind if a live relay has another destination
+   * @throws StoreException of the given {@code kind} if a live relay has another destination
    */
   public void declare(@Nullable String cluster, StoreException.Kind kind) throws StoreException {
     int own = digest(pattern) << 16 | (cluster == null ? 0 : digest(cluster));
@@ -56,7 +55,7 @@ public final class Destination {
     requireAgreement(own, kind);
     session.declare(own);
     declared = own;
-    requireAgreement(own, kind); // another relay may have started at the same time
+    requireAgreement(own, kind); // Check again, because another relay may have declared at the same time.
   }
 
   private void requireAgreement(int own, StoreException.Kind kind) throws StoreException {

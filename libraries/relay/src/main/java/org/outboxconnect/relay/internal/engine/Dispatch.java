@@ -72,7 +72,7 @@ final class Dispatch {
 
   /**
    * Tests whether a parked row passes the connector's SMTs and converters, if there are any. A row that has become invalid
-   * counts as passing, so that {@link #send} parks it for its violation.
+   * counts as passing, so that it is retried and {@link #send} parks it again, with the violated rule as the reason.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =

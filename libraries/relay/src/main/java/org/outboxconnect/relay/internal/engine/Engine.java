@@ -31,7 +31,7 @@ public final class Engine implements AutoCloseable {
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
-   * The interval of the periodic rescan, which makes the reads consider all unpublished events again. Normal reads skip held events (see {@link StoreSession#hold}). The rescan finds an event that became held while it was being replayed, or that someone has held by hand.
+   * The interval of the periodic rescan, which makes the reads consider all unpublished events again. Normal reads skip <i>held</i> events, which {@link StoreSession#hold} has moved out of the range that reads examine. The rescan finds an event that became held while it was being replayed, which means queued to be published again, or that someone has held by hand.
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -153,14 +153,13 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Parks an event at once. The host calls it for a refusal that it cannot report through the
-   * event's receipt.
+   * Parks an event at once. The host normally reports a failed send through the receipt that accompanies each message. It calls this method for a refusal that it cannot report in that way.
    */
   public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
   }
 
-  /** Whether the event was parked when it was sent, as in an automatic retry. */
+  /** Whether the event was already parked when it was sent, which is the case when the relay automatically retries a parked event. */
   public boolean isParked(Outcomes.Receipt receipt) {
     return held.isParked(receipt.event());
   }
@@ -170,7 +169,7 @@ public final class Engine implements AutoCloseable {
    * the session still owned the buckets when it read the rows, and that the rows are durable.
    */
   private void read() throws StoreException, InterruptedException {
-    wakeUps.drainPermits(); // the query below finds the events of all earlier wake-ups
+    wakeUps.drainPermits(); // Discard pending wake-ups, because the query below finds the events that they announced.
     held.refresh(buckets.owned(), false);
     if (time.nanos() - nextRescanNanos >= 0) {
       nextRescanNanos = time.nanos() + RESCAN_NANOS;
@@ -234,7 +233,7 @@ public final class Engine implements AutoCloseable {
     return batch;
   }
 
-  /** Whether every event that was sent has its outcome. */
+  /** Whether Kafka has acknowledged or refused every event that was sent. */
   public boolean isSettled() {
     return inFlight.size() <= marker.size();
   }
@@ -246,7 +245,7 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Marks what is acknowledged while the host does not poll. Refusals wait for the next poll,
+   * Marks the acknowledged events as published, for use while the host is not calling {@link #poll}. Refusals are left for the next poll,
    * because the host may be closing its producer.
    */
   public void markAcknowledged() throws StoreException {
@@ -258,10 +257,9 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Marks what is acknowledged, after a brief wait for what is in flight. Refusals are ignored
-   * here, because the host may have closed its producer.
+   * Marks the acknowledged events as published, after a brief wait for the events in flight. Refusals are ignored here, because the host may have closed its producer, which makes sends fail through no fault of the events.
    *
-   * @param waits false if the producer is known to be stuck
+   * @param waits whether to wait for the events in flight; false if the producer is known to be stuck
    */
   public void finish(boolean waits) throws StoreException, InterruptedException {
     marker.await();

@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked.State;
 
-/** One of the {@link HeldEvents}, with its attempts. */
+/** An event that could not be published, and is being retried or is parked. This class counts the attempts to send the event. {@link HeldEvents} tracks all such events. */
 final class HeldEvent {
 
   private static final int MAX_BACKOFF_SECONDS = 64;
@@ -51,8 +51,7 @@ final class HeldEvent {
   }
 
   /**
-   * Counts a failed automatic retry. A reason that names a failure in an SMT or a converter is
-   * kept, because {@link #failedRetries} needs it to tell how many of the attempts were retries.
+   * Counts a failed automatic retry. If {@code why} again names a failure in an SMT or a converter, the event keeps its original reason, because {@link #failedRetries} needs that reason to tell how many of the attempts were retries.
    */
   void countFailedRetry(String why) {
     attempts++;

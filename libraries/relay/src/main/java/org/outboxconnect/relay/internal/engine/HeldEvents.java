@@ -106,10 +106,9 @@ public final class HeldEvents {
   }
 
   /**
-   * Reads what operators have released or discarded, once a second while events are held, and less
-   * often beyond 100 of them. If a held event is gone, this method requests a rescan, which makes the next reads consider all unpublished events again, and so finds the events that have waited for it.
+   * Reloads the parked events from the store, to learn which of them operators have released for a retry or discarded. It does so once a second while events are held, and less often if 100 or more are held. If a held event is gone, this method requests a rescan, which makes the next reads consider all unpublished events again, and so finds the events that have waited for it.
    *
-   * @param now whether to read in any case
+   * @param now whether to reload at once, even if no event is held or the interval has not passed
    */
   void refresh(Set<Integer> buckets, boolean now) throws StoreException {
     retries.collectProbes();
@@ -134,8 +133,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Converts a stored entry into a held event. An event that was parked for its explicit topic or
-   * its payload may be checked again: during a rolling deployment, the relay that parked it may have had a shorter list of allowed topics, or may have run a version that has no such list.
+   * Converts a stored entry into a held event. An event that was parked because of its payload, or because it names a topic that is not allowed, may be checked again: during a rolling deployment, the relay that parked it may have had a shorter list of allowed topics, or may have run a version that has no such list.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
@@ -170,8 +168,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Lets aggregates continue whose held events are gone. Reads skip the events that have waited, so
-   * without the rescan a new event would be sent ahead of them.
+   * Unblocks each aggregate that has no held event left. It also requests a rescan, because normal reads skip the events that have waited behind a held event. Without the rescan, a new event would be sent ahead of them.
    */
   private void resumeAggregates() {
     session.rescan();
@@ -185,8 +182,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Returns the held events that are to be sent again or probed now. If later events wait, an event
-   * is due only after the earlier ones of its aggregate.
+   * Returns the held events that are to be sent again or probed now. If the settings make later events wait behind a held event, an event is due only after the earlier ones of its aggregate.
    */
   List<Event> due(InFlight inFlight, Outages outages) {
     Predicate<Event> hasTurn =
@@ -209,7 +205,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Starts a probe for each due row that is parked and has not passed one, and returns the other
+   * Starts a probe for each due row that is parked and has not passed a probe yet, and returns the other
    * rows.
    */
   List<EventRow> probeParked(

@@ -24,12 +24,11 @@ import org.slf4j.LoggerFactory;
 public final class Marker implements AutoCloseable {
 
   /**
-   * The minimum number of events to mark in the background. With fewer, the overlap saves less than
-   * its additional commit costs.
+   * The minimum number of events to mark in the background. For fewer events, the additional commit on the second connection costs more time than working in parallel saves.
    */
   public static final int BACKGROUND_MIN_EVENTS = 500;
 
-  /** The session marks one event in this many itself, which keeps both connections equally busy. */
+  /** When events are marked in the background, the session still marks one in this many itself. Because the session also reads, that share keeps both connections equally busy. */
   private static final int SESSION_SHARE = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(Marker.class);
@@ -71,7 +70,7 @@ public final class Marker implements AutoCloseable {
     acknowledged.add(event);
   }
 
-  /** How many events are waiting for an update to start. */
+  /** The number of acknowledged events that have not yet been passed to an update that marks them. */
   int size() {
     return acknowledged.size();
   }
@@ -92,7 +91,7 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Commits synchronously in the session, and marks the acknowledged events. They may be marked in
+   * Marks the acknowledged events, and commits synchronously in the session. That commit confirms that the rows just read are durable, so that they may be sent. The acknowledged events may be marked in
    * the background, but only if the unmarked events, which a crash would send again, stay within
    * the in-flight limit.
    *
@@ -126,9 +125,7 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Marks the acknowledged events, unless it has just done so. Events that follow each other
-   * closely thus share a commit, because each commit delays the next event. The rest is marked
-   * after a later read. Marking is never deferred while there are {@link HeldEvents}, because marking such an event releases the events that wait behind it.
+   * Marks the acknowledged events, unless this method has just done so, in which case they are marked after a later read. Events that follow each other closely thus share a commit, which matters because each commit delays the next event. Marking is never deferred while there are {@link HeldEvents}, because marking such an event releases the events that wait behind it.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {
@@ -151,7 +148,7 @@ public final class Marker implements AutoCloseable {
     }
   }
 
-  /** Waits for the update that is running, if any. */
+  /** Waits for the update that is running on the second connection, if any. If that update has failed, the session marks its events. */
   void await() throws StoreException {
     if (!succeeded.join()) {
       succeeded = CompletableFuture.completedFuture(true);
@@ -164,8 +161,7 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Takes the acknowledged events for marking, and unparks the held ones among them. If the session
-   * ends before they are marked, those are sent again like any other event.
+   * Takes the acknowledged events for marking, and unparks any that are among the {@link HeldEvents}. If the session ends before the unparked events are marked, they are sent again like any other event.
    */
   private List<Event> take() throws StoreException {
     List<Event> events = acknowledged;

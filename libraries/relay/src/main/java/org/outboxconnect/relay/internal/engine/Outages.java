@@ -57,8 +57,7 @@ final class Outages {
   }
 
   /**
-   * The outages by aggregate type. Those of one type have the same partition count, so they never
-   * overlap.
+   * The outages by aggregate type. All outages of one type assume the same number of partitions, so an event never belongs to more than one outage.
    */
   private final Map<@Nullable String, List<Outage>> byType = new HashMap<>();
 
@@ -85,7 +84,7 @@ final class Outages {
       if (!event.equals(known.probe)) {
         return;
       }
-      ofType.clear(); // the probe shows that only its own partition is still unavailable
+      ofType.clear(); // The whole topic was suspended, but the probe's refusal names only one partition. Narrow the outage to that partition.
       session.rescan();
     } else if (!ofType.isEmpty() && ofType.get(0).partition.count() != partition.count()) {
       ofType.clear();
@@ -100,12 +99,11 @@ final class Outages {
   }
 
   /**
-   * The probes to read again now. For an outage that has none, the next query finds one.
+   * Returns the probes that are due, so that the caller reads and sends them again. For an outage without a probe to repeat, this method requests a rescan, and the next query finds a new probe.
    *
-   * <p>Send them in the returned order, which lets the outages take turns. A refusal withdraws the
-   * probes behind it, so a topic that stays unavailable would otherwise keep the others suspended.
+   * <p>Send them in the returned order, which lets the outages take turns. When one probe is refused, the probes that are queued behind it are withdrawn. In a fixed order, a topic that stays unavailable would therefore keep the other topics suspended.
    *
-   * @param isParked tells whether a probe is parked, in which case it has its own schedule
+   * @param isParked tells whether a probe is parked, in which case the event is retried on its own schedule and is not repeated as a probe
    */
   List<Event> dueProbes(Predicate<Event> isParked) {
     List<Event> due = new ArrayList<>();
@@ -149,7 +147,7 @@ final class Outages {
     all().forEach(outage -> outage.repeatsProbe = false);
   }
 
-  /** The types that a query has to leave out entirely. */
+  /** The aggregate types that a query has to leave out entirely, because their whole topic is unavailable. */
   List<String> suspendedTypes() {
     return all()
         .filter(outage -> !outage.isScanning && outage.partition.equals(Partition.ALL))

@@ -36,7 +36,7 @@ public final class Refusal {
 
   /** What the relay does with the refused event. */
   public enum Consequence {
-    /** The event waits with all others of its topic or partition. */
+    /** The event waits with all others of its topic or partition. Such a refusal is called an <i>outage</i>. */
     SUSPEND_TOPIC,
     /** The event is retried without limit, because nothing shows that it is at fault. */
     RETRY,

@@ -69,7 +69,7 @@ public class RelaySettings extends AbstractConfig {
   private static final String WAIT = "wait";
 
   /**
-   * Added to twice the record's size limit to give the limit of a stored event. That leaves room
+   * The margin in the size limit of a stored event. That limit is twice the size limit of a record, plus this margin, which leaves room
    * for Base64 and for headers that are not sent.
    */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
@@ -190,10 +190,10 @@ public class RelaySettings extends AbstractConfig {
 
   /** Parses the values of a definition that {@link #addTo} has completed. */
   public RelaySettings(ConfigDef definition, Map<String, String> values) {
-    super(definition, values, false); // doLog=false: one dump per task is noise
+    super(definition, values, false); // Pass doLog=false, so that not every task logs all settings.
   }
 
-  /** The outbox, as the user wrote it. */
+  /** The name of the outbox table, exactly as it is configured. */
   public String table() {
     return getString(TABLE_CONFIG);
   }
@@ -216,7 +216,7 @@ public class RelaySettings extends AbstractConfig {
   }
 
   /**
-   * Whether one relay owns all buckets, in a host that would otherwise balance them.
+   * Whether one relay should own all buckets. This applies only to a host that normally divides the buckets among the running relays.
    *
    * @param keepsOrder whether this store returns the events of different aggregates in order if one relay owns all buckets
    */
@@ -262,7 +262,7 @@ public class RelaySettings extends AbstractConfig {
   /**
    * The rules that an event must satisfy to be sent.
    *
-   * @throws ConfigException if no topic can be named after a listed type
+   * @throws ConfigException if a configured aggregate type does not result in a valid topic name
    */
   public RowRules rules() {
     return RuleSettings.of(this, QUARANTINE_TOPIC);

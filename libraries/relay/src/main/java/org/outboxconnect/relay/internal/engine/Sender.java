@@ -23,7 +23,7 @@ public interface Sender {
    */
   void add(List<Message> messages) throws InterruptedException;
 
-  /** Removes the queued messages that match, without settling them, and returns their events. */
+  /** Removes the queued messages that match, without reporting an outcome for them, and returns their events. */
   default List<Event> withdraw(Predicate<Event> unwanted) {
     return List.of();
   }
@@ -37,14 +37,13 @@ public interface Sender {
   }
 
   /**
-   * Whether to send this test event of outboxctl. If not, the engine skips the event, and the
-   * sender reports that.
+   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If not, the engine skips the event, and the sender is responsible for reporting that it was skipped.
    */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;
   }
 
-  /** Completes with whether the message passes the host's SMTs and converters. It sends nothing. */
+  /** Runs the message through the host's SMTs and converters without sending it. The future tells whether the message has passed them. */
   default CompletableFuture<Boolean> probe(Message message) {
     return CompletableFuture.completedFuture(true);
   }

@@ -11,7 +11,7 @@ public interface Ticker {
     return System.currentTimeMillis();
   }
 
-  /** How long to block for a wait of this length. A simulation advances its time instead. */
+  /** Returns how long the caller should really block in order to wait for {@code millis}. The system clock returns the argument. A simulated clock advances its own time instead of making the caller block. */
   default long blockFor(long millis) {
     return millis;
   }

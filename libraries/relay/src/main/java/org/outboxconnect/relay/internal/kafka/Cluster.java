@@ -75,7 +75,7 @@ final class Cluster implements AutoCloseable {
     try {
       var unused = admin.cluster().thenApply(this::identified);
     } catch (KafkaException unresolvable) {
-      // It counts as a probe without an answer.
+      // The admin client could not be created, for example because no broker's name resolves. This counts as a probe without an answer.
     }
   }
 

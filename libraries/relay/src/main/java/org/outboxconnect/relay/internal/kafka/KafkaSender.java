@@ -45,8 +45,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The number of batch splits between two checks above which batches are made smaller. Clients up
-   * to 4.1 split and retry a batch without end if it exceeds the topic's limit.
+   * If the producer splits more batches than this between two periodic checks, this sender reduces the batch size. Kafka clients up to 4.1 split and retry a batch without end if it exceeds the topic's limit.
    */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
@@ -70,7 +69,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   /**
    * Checks the settings, and does not wait for the brokers.
    *
-   * @param errors counts a publish error
+   * @param errors is called with the description of each publish error, so that the error is counted
    * @throws IllegalArgumentException if the settings are invalid
    */
   public KafkaSender(
@@ -86,7 +85,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     try {
       settings.newProducer(batchBytes).close(Duration.ZERO);
     } catch (KafkaException e) {
-      if (!describe(e).contains("No resolvable")) { // a broker's name can vanish while it is down
+      if (!describe(e).contains("No resolvable")) { // An unresolvable host name is not treated as an invalid setting, because a broker's DNS name can vanish while the broker is down.
         throw new IllegalArgumentException(describe(e));
       }
     }
@@ -121,7 +120,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each listed topic that is missing or may not be written to. Nothing else would reveal a misspelled name in the list, because the application's sends to the real topic bypass the outbox and still arrive.
+   * Warns about each topic in the configured list of outbox topics that is missing or may not be written to. Nothing else would reveal a misspelled name in the list, because the application's sends to the real topic bypass the outbox and still arrive.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -147,7 +146,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return cluster.isUnreachable();
   }
 
-  /** Abandons what is in flight. {@link #connect} has to succeed again. */
+  /** Closes the producer, and abandons the messages in flight. This sender then counts as disconnected until {@link #connect} succeeds again. */
   public void disconnect() {
     hasConnected = false;
     closeProducer();
@@ -156,8 +155,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * The cluster's ID. It is null while this sender is disconnected, so that no other relay leaves
-   * its events to this one.
+   * The cluster's ID. It is null while this sender is disconnected, because a relay that is stopping leaves its remaining events to a relay that has declared a cluster, and this relay could not publish them.
    */
   @Override
   public @Nullable String cluster() {
@@ -204,7 +202,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      closeProducer(); // no event may be read again while a later one awaits its cancellation
+      closeProducer(); // Closing waits until the producer has cancelled all its messages. No event may be read again while a later event still awaits its cancellation.
       if (current.owesOutcomes()) {
         throw abandonSession();
       }
@@ -312,14 +310,13 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Creates the topic if it is missing. A send would let the broker create it with the broker's
-   * defaults.
+   * Creates the topic if it is missing. If this were left to the first send, the broker would create the topic with its own defaults instead of the relay's settings.
    */
   private void createIfMissing(String topic) throws ExecutionException, InterruptedException {
     if (!existingTopics.contains(topic)) {
       try {
         cluster.admin().createIfMissing(newTopic.apply(topic));
-      } catch (KafkaException e) { // a plain KafkaException would count as a cancellation
+      } catch (KafkaException e) { // Wrap the exception, because OrderedProducer treats a plain KafkaException as a cancelled send instead of a failure.
         throw new IllegalStateException(e);
       }
       existingTopics.add(topic);

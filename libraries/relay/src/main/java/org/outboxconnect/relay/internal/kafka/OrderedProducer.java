@@ -29,9 +29,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /**
  * A producer that never lets an event arrive ahead of a failed one of its aggregate.
  *
- * <p>A Kafka producer continues after a refusal or an expiry. This one cancels the aggregate's
- * later messages instead. If one of them is already in Kafka's buffer, the only way is to close the
- * producer from its callback, which cancels all others too.
+ * <p>A plain Kafka producer goes on sending after a record has been refused or has expired. This class cancels the aggregate's later messages instead. If such a message is already in the Kafka producer's buffer, the only way to cancel it is to close the producer from its callback, which cancels all other buffered messages too.
  */
 final class OrderedProducer {
 
@@ -40,7 +38,7 @@ final class OrderedProducer {
 
   /**
    * How long the producer may report no outcome before it counts as silent. This is longer than the
-   * delivery timeout, within which a working producer settles each message.
+   * delivery timeout, within which a working producer reports the success or failure of each message.
    */
   private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
 
@@ -49,7 +47,7 @@ final class OrderedProducer {
   /**
    * A message in flight. A <i>probe</i>, which is a message that tests whether an outage has ended, has the size 0. It can stay in flight for the whole outage, and must not use up the {@link SendWindow}.
    *
-   * @param ownIndex its partition, unless the aggregate ID determines that
+   * @param ownIndex the index of the message's partition; null if the aggregate ID determines the partition
    */
   private record Sent(
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
@@ -82,7 +80,7 @@ final class OrderedProducer {
   /**
    * Takes over a producer.
    *
-   * @param onOutcome gets null for an acknowledgement, and is not called for a cancellation
+   * @param onOutcome is called with each message's refusal, or with null if Kafka has acknowledged the message; it is not called for a cancelled message
    */
   OrderedProducer(
       Producer<byte[], Message> producer, BiConsumer<Receipt, @Nullable Refusal> onOutcome) {
@@ -95,14 +93,13 @@ final class OrderedProducer {
     return isBroken;
   }
 
-  /** Whether outcomes are overdue, as when an {@link OutOfMemoryError} has ended Kafka's thread. */
+  /** Whether outcomes are overdue, as when an {@link OutOfMemoryError} has ended the Kafka producer's I/O thread. */
   synchronized boolean isSilent() {
     return owesOutcomes() && System.nanoTime() - progressNanos > MAX_SILENCE_NANOS;
   }
 
   /**
-   * Whether any sent message still lacks its outcome. If one does after {@link #close}, Kafka's
-   * thread had died, and the outcome never arrives.
+   * Whether any sent message still lacks its outcome. If a message still lacks it after {@link #close}, the producer's I/O thread had died, and the outcome never arrives.
    */
   synchronized boolean owesOutcomes() {
     return !unsettled.isEmpty();
@@ -113,9 +110,7 @@ final class OrderedProducer {
   }
 
   /**
-   * Waits for room in the window, and returns whether messages can be sent. It also stops
-   * cancelling the messages of failed aggregates, so the caller must then take all outcomes, and
-   * hold those aggregates back.
+   * Waits for room in the window, and returns whether messages can be sent. It also forgets which aggregates have had a failure, and so stops cancelling their messages. Before it sends again, the caller must therefore process all outcomes, and hold those aggregates back itself.
    */
   synchronized boolean awaitRoom(long maxMillis) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
@@ -225,7 +220,7 @@ final class OrderedProducer {
       unsettled.remove(sent);
       window.settled(sent.size, error == null);
       if (!Thread.currentThread().equals(sendingThread)) {
-        // a callback proves that Kafka's thread is alive
+        // A callback on another thread than the sender's proves that the producer's I/O thread is alive.
         progressNanos = System.nanoTime();
       }
       notifyAll();
@@ -236,7 +231,7 @@ final class OrderedProducer {
   }
 
   private Refusal refusalOf(Sent sent, Exception error, boolean isFatal) {
-    // A plain KafkaException comes from a closed producer, or another record of the same batch.
+    // A plain KafkaException means that the producer was closed, or that another record of the same batch was refused. In both cases, this record is not at fault.
     if (isFatal ? isBroken : error.getClass() == KafkaException.class) {
       return leaderlessAggregates.contains(sent.aggregate)
           ? Refusal.of(
@@ -250,7 +245,7 @@ final class OrderedProducer {
 
   /**
    * Closes the producer if messages wait for a partition without a leader, and refuses those
-   * messages. They would otherwise fill the window until they expire. If only probes are waiting, the producer stays open.
+   * messages. If they kept waiting, they would fill the {@link SendWindow} until they expire. If only probes are waiting, the producer stays open.
    */
   void abandonLeaderless() {
     List<Sent> waiting;
@@ -284,7 +279,7 @@ final class OrderedProducer {
           .map(PartitionInfo::partition)
           .collect(Collectors.toSet());
     } catch (KafkaException | IllegalStateException e) {
-      return Set.of(); // the messages fail with the same cause
+      return Set.of(); // The error can be ignored here, because the waiting messages fail with the same cause.
     }
   }
 
@@ -308,7 +303,7 @@ final class OrderedProducer {
     try {
       producer.close(Duration.ZERO);
     } catch (InterruptException e) {
-      throw e; // the producer's thread may still be sending
+      throw e; // Do not ignore an interrupted close, because the producer's thread may still be sending.
     } catch (KafkaException logged) {
       // The producer's thread has ended. What failed is a later step, such as closing its metrics.
     }

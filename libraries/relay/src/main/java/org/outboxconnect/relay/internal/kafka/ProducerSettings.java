@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.relay.internal.engine.Message;
 
-/** An application's producer settings, with those replaced that the guarantees depend on. */
+/** Creates the relay's Kafka clients from an application's producer settings. It overrides the settings on which the relay's delivery and ordering guarantees depend. */
 public final class ProducerSettings {
 
   /**
@@ -37,9 +37,9 @@ public final class ProducerSettings {
   private @Nullable Map<String, ?> lastAnswer;
 
   /**
-   * Copies the settings. The changing ones take precedence.
+   * Copies the settings. The settings that {@code changing} supplies, such as rotated credentials, take precedence over those in {@code fixed}.
    *
-   * @throws IllegalArgumentException without {@code bootstrap.servers}
+   * @throws IllegalArgumentException if {@code bootstrap.servers} is missing
    */
   public ProducerSettings(
       Map<String, ?> fixed, Supplier<? extends Map<String, ?>> changing, int maxRecordBytes) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What Kafka has told a producer's login about a topic.
  *
- * @param settings null if the login may not read them
+ * @param settings the topic's settings; null if the login may not read them
  */
 public record TopicFacts(Access access, @Nullable Settings settings, Partitions partitions) {
 
@@ -61,8 +61,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
    * The state of a topic's partitions.
    *
    * @param unavailable those that have no leader, or too few in-sync replicas
-   * @param doubtful the number of in-sync replicas of each partition that lacks a replica, if the
-   *     settings do not tell whether that is enough
+   * @param doubtful the number of in-sync replicas of each <i>doubtful</i> partition, by partition index. A partition is doubtful if one of its replicas is out of sync and the topic's settings cannot be read, so that it is unknown whether enough replicas remain.
    */
   public record Partitions(int count, Set<Integer> unavailable, Map<Integer, Integer> doubtful) {
 
@@ -96,15 +95,14 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
    *
    * @param maxBytes the largest batch, which must also fit into one log segment
    * @param maxAgeMillis how far a timestamp may lie behind the broker's clock
-   * @param maxLeadMillis how far it may lie ahead
+   * @param maxLeadMillis how far a timestamp may lie ahead of the broker's clock
    */
   public record Settings(
       long maxBytes, boolean isCompacted, long maxAgeMillis, long maxLeadMillis) {
 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
-      // Kafka 4.0 has only the "before" and "after" limits. In earlier versions, either of them
-      // defaults to this one.
+      // Kafka 4.0 has only message.timestamp.before.max.ms and message.timestamp.after.max.ms. In earlier versions, both default to the setting that is read here.
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a relay's session with its database, through which it owns its buckets, from timing out while this process runs. It has its own thread, because Connect
+ * Periodically renews a relay's session with its database, so that the session does not time out while this process runs. The relay owns its buckets through that session. The renewal has its own thread, because Kafka Connect
  * does not poll a task that is paused or whose producer is blocked.
  */
 public final class Renewal implements AutoCloseable {

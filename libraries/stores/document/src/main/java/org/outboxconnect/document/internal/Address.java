@@ -33,9 +33,9 @@ public record Address(StoreUrl url, @Nullable Duration retention) {
   }
 
   /**
-   * Matches the URL of a store whose SDK finds the credentials.
+   * Matches the URL against {@code form}, and returns the matcher. This method is for stores whose SDK finds the credentials by itself, so that no login may be given.
    *
-   * @throws IllegalArgumentException if it has another form, or a login
+   * @throws IllegalArgumentException if the URL does not match, or if a user or password is given
    */
   public Matcher requireForm(Pattern form, String example) {
     Matcher parts = form.matcher(url.url());

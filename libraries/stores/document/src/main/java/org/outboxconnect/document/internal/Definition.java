@@ -6,17 +6,16 @@ import org.outboxconnect.storeadmin.Finding;
 /** The collections, tables and indexes of an outbox or inbox. */
 public interface Definition {
 
-  /** Whether any of them exists. */
+  /** Whether any of the collections, tables and indexes exists. */
   boolean exists();
 
-  /** Whether all of them exist. By default, it assumes that all exist if any does. */
+  /** Whether all of the collections, tables and indexes exist. By default, it assumes that all exist if any does. */
   default boolean isComplete() {
     return exists();
   }
 
   /**
-   * Reports what is missing that {@link #create} would add, although events are delivered without
-   * it.
+   * Reports missing objects that {@link #create} would add, but that are not needed to deliver events.
    */
   default List<Finding> shortcomings() {
     return List.of();
@@ -28,23 +27,21 @@ public interface Definition {
   }
 
   /**
-   * Throws {@link Failure#foreign} if the application uses one of their names. It changes nothing,
-   * and must precede {@link #create} and {@link #drop}.
+   * Throws {@link Failure#foreign} if the application already uses the name of one of the collections or tables for its own data. This method changes nothing, and must be called before {@link #create} and {@link #drop}.
    */
   void requireOurs();
 
   /** Creates what is missing. */
   void create();
 
-  /** Removes them with their data. */
+  /** Removes the collections, tables and indexes with their data. */
   void drop();
 
-  /** Names them, in a phrase that can follow "Create" or "Remove" in a plan. */
+  /** Names the collections, tables and indexes, in a phrase that can follow "Create" or "Remove" in the plan that {@code outboxctl} shows. */
   String summary();
 
   /**
-   * A script for the vendor's client that does what {@link #create} does, and lists the least
-   * privileges.
+   * A script for the vendor's client that does what {@link #create} does, and lists the minimum privileges that are required.
    */
   String script();
 }

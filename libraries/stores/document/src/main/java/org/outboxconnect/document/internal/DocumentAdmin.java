@@ -12,7 +12,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** The outboxes and the inbox of a document store. */
+/** Administers the outboxes and the inbox of a document store. */
 final class DocumentAdmin implements StoreAdmin {
 
   final Address address;
@@ -41,7 +41,7 @@ final class DocumentAdmin implements StoreAdmin {
 
   /**
    * Lists the installed outboxes. A collection of the application may have a name like an outbox's,
-   * but lacks our state record.
+   * but it lacks the {@link SharedState} record that every installed outbox has.
    */
   @Override
   public List<String> outboxes() {

@@ -6,10 +6,10 @@ import org.outboxconnect.storeadmin.Finding;
 /** A client of one store. Thread-safe. Creating it does not wait for a server. */
 public interface DocumentDatabase extends AutoCloseable {
 
-  /** The names that may be outboxes. */
+  /** Returns the names of the collections or tables that may be outboxes. */
   List<String> outboxCandidates();
 
-  /** The outbox of a valid name, which need not be installed. */
+  /** Returns the outbox with this name. The name must be valid, but the outbox need not be installed. */
   EventCollection outbox(String name);
 
   /** The inbox, which need not be installed. */

@@ -24,9 +24,7 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   /**
-   * Returns the change that creates what is missing, if anything is. For a new part, name clashes
-   * are checked at once, so that a plan with several parts is refused before its first change. For
-   * an upgrade, they are checked when it runs, because {@code doctor} calls this method too, with
+   * Returns the change that creates what is missing, if anything is. For a new part, this method checks at once for name clashes with the application's own collections, so that a plan with several parts is refused before its first change. For an upgrade, that check waits until the change runs, because {@code outboxctl doctor} calls this method too, with
    * fewer privileges.
    */
   @Override

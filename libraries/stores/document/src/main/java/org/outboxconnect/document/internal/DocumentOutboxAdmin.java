@@ -120,7 +120,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
 
   /**
    * Returns the relays that hold buckets and have renewed their lease recently. A relay that has
-   * died stays listed until another relay removes it, so the time of its last renewal decides.
+   * died stays listed until another relay removes it, so being listed does not prove that a relay is running.
    */
   static List<SharedState.Member> running(SharedState state) {
     return state.members.values().stream()

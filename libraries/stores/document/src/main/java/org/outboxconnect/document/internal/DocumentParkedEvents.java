@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.PendingEvents;
 
-/** The parked entries of an outbox that wait for an operator. */
+/** Administers the parked events of an outbox that wait for an operator. Each of them has an <i>entry</i> ({@link ParkedEntry}), which records that the event is parked, and why. */
 record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
 
   private static Map<ParkedEntry, Item> select(

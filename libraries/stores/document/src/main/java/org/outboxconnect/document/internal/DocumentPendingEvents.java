@@ -13,7 +13,7 @@ import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** The unpublished items of an outbox, which it sorts in memory. */
+/** Lists and discards the unpublished events of an outbox. It sorts them by position in memory. */
 record DocumentPendingEvents(DocumentOutboxAdmin admin) implements PendingEvents {
 
   private static final int FETCHED_ITEMS = 32;

@@ -17,7 +17,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Makes published events pending again, those of each aggregate in order. A discarded event is
+ * Replays published events by making them pending again, so that the relay sends them once more. The events of each aggregate are replayed in order. A discarded event is
  * replayed only if it is selected by its ID.
  */
 final class DocumentReplay implements OutboxAdmin.Replay {

@@ -61,11 +61,11 @@ final class DocumentSession implements StoreSession {
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
-    SharedState.read(outbox); // read first, for the better message if the outbox is missing
+    SharedState.read(outbox); // The result is not needed. This read comes first because it gives the clearest error message if the outbox is missing.
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    store.abandoned.add(lease.id); // begin can store the lease and still throw, if the reply is lost
+    store.abandoned.add(lease.id); // List the lease as abandoned until begin() returns, so that the next session can remove it. If the reply is lost, begin() stores the lease and still throws.
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
     store.abandoned.remove(lease.id);
@@ -118,7 +118,7 @@ final class DocumentSession implements StoreSession {
         () -> {
           if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
             return Optional
-                .empty(); // makes the relay reload the parked events, including those that other relays parked
+                .empty(); // The inspection may have parked invalid events. An empty result makes the relay reload the parked events, including those that other relays parked.
           }
           Batch batch = reader.read(query);
           if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
@@ -231,8 +231,7 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Checks periodically whether a parked event has been published or deleted. A former owner of its bucket can publish it, or an operator delete it, without changing its entry. Each check covers one event
-   * in turn, so that the cost does not depend on their number.
+   * Checks periodically whether a parked event has been published or deleted. A former owner of its bucket can publish it, or an operator delete it, without changing its {@link ParkedEntry}. Each check covers only the next event in turn, so that the cost does not depend on the number of parked events.
    */
   private boolean isOneGone() {
     if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {

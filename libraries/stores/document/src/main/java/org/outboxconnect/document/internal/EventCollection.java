@@ -16,10 +16,10 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 public interface EventCollection extends Definition {
 
   /**
-   * Lists the durable, unpublished events of these buckets. Only short events may include their payload and headers. Each event comes after the earlier unpublished events of its aggregate. One run through this cursor is called a <i>pass</i>.
+   * Lists the durable, unpublished events of these buckets. The cursor may include the payload and headers only for small events. Each event comes after the earlier unpublished events of its aggregate. One run through this cursor is called a <i>pass</i>.
    *
-   * @param includesHeld if false, the cursor may omit held events
-   * @param wanted the cursor may omit other events, unless they precede a wanted one
+   * @param includesHeld if false, the cursor may omit the events that are held (see {@link #hold})
+   * @param wanted selects the events that the caller needs; the cursor may omit any other event, unless it precedes a wanted event
    */
   Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted);
 
@@ -49,8 +49,7 @@ public interface EventCollection extends Definition {
   default void requireDurable() {}
 
   /**
-   * Marks those of the items that are still unpublished as held. It may leave any of them
-   * unchanged.
+   * Marks those of the items that are still unpublished as held. A <i>held</i> event has to wait, for example behind a parked event, so it is moved out of the range that normal polls read. An implementation may leave any of the items unchanged.
    *
    * @param stateVersion the expected version of the {@link SharedState}. If {@link #hidesHeld} is true and the state has another version, nothing is changed
    */
@@ -66,16 +65,16 @@ public interface EventCollection extends Definition {
     return false;
   }
 
-  /** Fails as {@link #mark} would for a missing privilege, without changing an event. */
+  /** Checks that the login may mark events, without changing any event. If a privilege is missing, it fails as {@link #mark} would. */
   default void rehearse() {}
 
-  /** The unpublished events in any order and possibly outdated, for the status. */
+  /** Lists the unpublished events for the outbox's status. They can come in any order, and the list may be outdated. */
   default Cursor backlog() {
     return pending(StoredForm.ALL_BUCKETS, true, item -> true);
   }
 
   /**
-   * All events without their content, in any order. It may omit those that do not match the
+   * Lists all events, without their payloads and headers, in any order. The cursor may omit the events that do not match the
    * selection.
    */
   Cursor scan(OutboxAdmin.Selection selection);
@@ -87,7 +86,7 @@ public interface EventCollection extends Definition {
   void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded);
 
   /**
-   * Makes published events pending in this order, ends their time to live, and returns their
+   * Makes published events pending in this order, cancels their expiry, and returns their
    * number. It skips events that already have these replay headers.
    */
   int replay(List<Item> items, String replayHeaders);
@@ -95,10 +94,10 @@ public interface EventCollection extends Definition {
   /** Deletes those of the items that are not pending, and returns their number. */
   int delete(List<Item> items);
 
-  /** The shared state, read consistently; empty if the outbox is not installed. */
+  /** Returns the encoded {@link SharedState}, read consistently; empty if the outbox is not installed. */
   Optional<Versioned> state();
 
-  /** The texts of all parked entries, read consistently. */
+  /** Returns the encoded text of every {@link ParkedEntry}, read consistently. */
   List<String> entries();
 
   /**
@@ -111,8 +110,7 @@ public interface EventCollection extends Definition {
   boolean swap(Versioned state, Map<String, String> entries);
 
   /**
-   * Follows the change feed until it fails or the thread is interrupted. It signals once it is
-   * connected, and after new events.
+   * Follows the change feed until it fails or the thread is interrupted. It runs {@code signal} as soon as it is connected, and whenever new events have been written.
    */
   void watch(Runnable signal) throws InterruptedException;
 

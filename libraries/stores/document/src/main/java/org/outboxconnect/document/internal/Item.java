@@ -19,10 +19,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  * An event as a document store holds it.
  *
  * @param key the key by which its collection finds it
- * @param bucket {@link #NOT_PENDING} unless it waits for the relay
+ * @param bucket the event's bucket while the event waits for the relay, and {@link #NOT_PENDING} at any other time
  * @param isHeld whether a relay has moved it out of the range that normal polls read, because it has to wait
  * @param size an estimate of its content's length
- * @param invalidField null if all fields that were read are valid
+ * @param invalidField the name of an invalid field; null if all fields that were read are valid
  */
 public record Item(
     String key,
@@ -42,8 +42,7 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The cap on the {@code size} that a writer has stored, because a wrong value must not get an
-   * event parked.
+   * The cap on the {@code size} that a writer has stored, because the relay parks events that are too large, and a wrong value must not cause that.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
@@ -96,7 +95,7 @@ public record Item(
             StoredForm.PAYLOAD,
             StoredForm.HEADERS)) {
       Object value = fields.get(name);
-      if (value != null && !(value instanceof String)) { // the relay's validation reports missing fields
+      if (value != null && !(value instanceof String)) { // A missing field is accepted here, because the relay's validation reports it later.
         return name;
       }
     }

@@ -44,7 +44,7 @@ final class Lease {
     this.nanoTime = nanoTime;
   }
 
-  /** Joins without a bucket, and ends earlier sessions of the same relay. */
+  /** Adds this session to the members, without any bucket yet. It also removes the members in {@code abandoned}, which are earlier sessions of the same relay. */
   void begin(String instance, Set<String> abandoned) {
     renewedNanos = nanoTime.getAsLong();
     SharedState.update(
@@ -92,8 +92,7 @@ final class Lease {
   }
 
   /**
-   * Whether a member has not renewed for a whole timeout. If it has renewed since this state was
-   * read, the compare-and-swap of the state that would remove it fails.
+   * Whether a member has not renewed for a whole timeout. It is safe to remove such a member even if it has renewed since this state was read, because the compare-and-swap that stores the removal then fails.
    */
   private boolean isSilent(String session, SharedState.Member member) {
     long now = nanoTime.getAsLong();
@@ -127,8 +126,7 @@ final class Lease {
   }
 
   /**
-   * Joins the relays that share the buckets, and returns this session's share as of the last
-   * renewal, which spares a read each second.
+   * Joins the relays that share the buckets, and returns this session's share as of the last renewal. The relay asks every second, so using that cached value saves a read each time.
    */
   StoreSession.Share share() {
     if (!isBalanced) {

@@ -25,7 +25,7 @@ public final class Retention {
   }
 
   /**
-   * Stores the application's retention, or removes it for null. It writes only if the value has
+   * Stores the application's retention, or removes the stored value if {@code retention} is null. It writes only if the value has
    * changed.
    */
   public static void store(EventCollection outbox, @Nullable Duration retention) {

@@ -17,8 +17,7 @@ import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.Line;
 
 /**
- * What the relays and operators of an outbox share. It is one record that changes only by
- * compare-and-swap, together with any parked entries, so a change is stored only if nothing that it has read has changed meanwhile. An instance is a copy for one thread.
+ * The state that the relays and operators of an outbox share, such as which relay owns which buckets. It is one record that changes only by compare-and-swap. Changes to the records of parked events ({@link ParkedEntry}) are part of the same swap. An update is therefore stored only if nothing that it has read has changed meanwhile. An instance is a copy for one thread.
  */
 final class SharedState {
 
@@ -41,8 +40,7 @@ final class SharedState {
     long renewals;
 
     /**
-     * The time of the last renewal, by the relay's clock. It serves the status and the comparison
-     * of destinations, but never decides ownership.
+     * The time of the last renewal, by the relay's clock. It is used to tell which relays are alive, for the outbox's status and when relays compare their {@link #destination}. It never decides who owns a bucket.
      */
     Instant renewedAt = Instant.EPOCH;
 
@@ -65,8 +63,7 @@ final class SharedState {
   final NavigableMap<String, Member> members = new TreeMap<>();
 
   /**
-   * Increases with every change of a parked entry, so that relays need to read the entries only
-   * then.
+   * Increases with every change of a parked entry, so that relays need to read the entries again only when this number has changed.
    */
   long entriesVersion;
 
@@ -143,7 +140,7 @@ final class SharedState {
   }
 
   /**
-   * Applies a change to the current state, again after each conflict, and returns what is stored.
+   * Applies a change to the current state, and returns the state that was stored. After a conflict with a concurrent update, it reads the state again and repeats the change.
    */
   static SharedState update(EventCollection outbox, Consumer<SharedState> change) {
     for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {

@@ -45,14 +45,14 @@ public final class StoredForm {
   /** True once a relay has moved an unpublished event out of the range that it polls. */
   public static final String HELD = "relay_held";
 
-  /** The size as the server has measured it. It is not stored. */
+  /** The event's size as the database server measures it in a query. Unlike {@link #SIZE}, it is not a stored field. */
   public static final String MEASURED_SIZE = "measured_size";
 
   public static final String PUBLISHED_AT = "published_at";
   public static final String EXPIRES_AT = "expires_at";
   public static final String REPLAY = "replay";
 
-  /** The field of a counter that holds the highest sequence number of its aggregate. */
+  /** The field that holds an aggregate's highest sequence number, in the counter record that each aggregate has. */
   public static final String LAST = "last";
 
   /** The fields of an event without its content and its ID. */
@@ -148,7 +148,7 @@ public final class StoredForm {
   }
 
   /**
-   * The start of the inbox keys of a consumer.
+   * Validates a consumer's name and retention, and returns the prefix of that consumer's keys in the inbox.
    *
    * @throws IllegalArgumentException if the name or the retention is invalid
    */

@@ -28,14 +28,14 @@ public final class Attributes {
 
   public static final String AGGREGATE = "aggregate";
 
-  /** The sequence number of an aggregate's counter. */
+  /** The sequence number in the key of an aggregate's counter, which is the item that holds the aggregate's highest sequence number. */
   public static final long COUNTER = 0;
 
   public static final String CONDITION_FAILED = "ConditionalCheckFailed";
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * The offset that is added to the attribute {@code pending}, which holds the bucket, when an event is held. That moves the event to another partition of the index.
+   * The offset that is added to the attribute {@code pending}, which holds the bucket, when an event is held, which means that it has to wait. That moves the event to another partition of the index of unpublished events, where normal polls do not look.
    * Every release reads only the low 64 bits of that number, and so still finds the bucket.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
@@ -98,7 +98,7 @@ public final class Attributes {
         .contains(reason.code());
   }
 
-  /** The bytes of the names, strings and binary values at the top level. */
+  /** Sums the sizes in bytes of an item's attribute names, strings and binary values. Nested values are not counted. */
   public static long textBytes(Map<String, AttributeValue> item) {
     return item.entrySet().stream()
         .mapToLong(
@@ -145,7 +145,7 @@ public final class Attributes {
         : number;
   }
 
-  /** Placeholders for the {@code #name}s of expressions, because many names are reserved words. */
+  /** Maps each placeholder {@code #name} in the expressions to the attribute {@code name}. Expressions need placeholders, because many attribute names are reserved words in DynamoDB. */
   static Map<String, String> names(String expressions) {
     return Pattern.compile("#(\\w+)")
         .matcher(expressions)

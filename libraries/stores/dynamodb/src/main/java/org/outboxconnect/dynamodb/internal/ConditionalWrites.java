@@ -34,7 +34,7 @@ final class ConditionalWrites {
       } catch (ConditionalCheckFailedException e) {
         return false;
       } catch (TransactionConflictException e) {
-        // A writer that loses the race for a sequence number briefly locks the winner's item.
+        // Retry a few times, because the conflict can be harmless. When two writers try to store an event under the same sequence number, the losing transaction briefly locks the item that the winner has stored.
         if (++conflicts == MAX_CONFLICTS) {
           throw e;
         }

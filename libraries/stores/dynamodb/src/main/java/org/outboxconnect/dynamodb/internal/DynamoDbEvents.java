@@ -81,7 +81,7 @@ final class DynamoDbEvents extends DynamoDbState {
 
   /**
    * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked as published after a while.
-   * An item without {@code pending} or {@code created_at} is in the stream, but not in the index.
+   * This finds the items that lack {@code pending} or {@code created_at}. Such an item appears in the stream, but not in the {@link PendingIndex}, so no poll reads it.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {

@@ -85,7 +85,7 @@ public final class DynamoDbProvider extends DocumentProvider {
         default -> Failure.OTHER;
       };
     } else if (failure instanceof SdkClientException) {
-      // The credentials chain can also fail briefly, so a relay retries it.
+      // Missing credentials count as a transient failure, which a relay retries, because the SDK's chain of credential providers can fail briefly even if it is configured correctly.
       return String.valueOf(failure.getMessage()).contains("Unable to load credentials")
           ? Failure.NO_CREDENTIALS
           : Failure.UNAVAILABLE;

@@ -18,7 +18,7 @@ import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
-/** The table with the leases and parked entries of an outbox. */
+/** Reads and writes the state table of an outbox. That table holds the shared state, which records which relay owns which buckets, and an entry for each parked event. */
 abstract class DynamoDbState extends Tables implements EventCollection {
 
   private static final String VERSION = "version";
@@ -69,7 +69,7 @@ abstract class DynamoDbState extends Tables implements EventCollection {
               ? new Versioned(0, "")
               : new Versioned(Attributes.whole(item, VERSION), requireNonNull(item.get(TEXT)).s()));
     } catch (DynamoDbException e) {
-      // A table of the application with this name has another key.
+      // The outbox is not installed. Either the table is missing, or the application has a table of this name with a different key schema, which causes a ValidationException.
       if (e instanceof ResourceNotFoundException
           || "ValidationException".equals(e.awsErrorDetails().errorCode())) {
         return Optional.empty();

@@ -28,8 +28,7 @@ final class Insertions {
   }
 
   /**
-   * Removes the keys that have waited longer than the index may lag, and returns those of these
-   * buckets.
+   * Removes the keys of the events that have waited longer than the {@link PendingIndex} may lag behind the table. Returns the removed keys that belong to the given buckets.
    */
   List<String> takeOverdue(Set<Integer> buckets) {
     long now = System.nanoTime();

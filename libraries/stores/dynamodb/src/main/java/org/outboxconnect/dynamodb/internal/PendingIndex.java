@@ -25,7 +25,7 @@ import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.paginators.QueryIterable;
 
 /**
- * Reads the sparse index of unpublished events. While no event is held, it scans the index, because one scan costs less than a query for each bucket. While events are held, it queries only the buckets for which the DynamoDB stream has reported new events, and all buckets every few seconds.
+ * Reads the sparse index of unpublished events. An event that has to wait can be <i>held</i>, which moves it to a separate partition of the index. While no event is held, this class scans the index, because one scan costs less than a query for each bucket. While events are held, it queries only the buckets for which the DynamoDB stream has reported new events, and all buckets every few seconds.
  */
 final class PendingIndex {
 
@@ -34,8 +34,7 @@ final class PendingIndex {
   private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(9);
 
   /**
-   * How long a change may take to reach the index. A change that takes longer is found by the next
-   * complete read.
+   * How long a change may take to reach the index. A change that takes longer is found by the next read of all buckets.
    */
   private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -76,8 +75,7 @@ final class PendingIndex {
   }
 
   /**
-   * Lists the indexed events, by a scan or by a query for each bucket. An event that is just being
-   * held can be missing from the index, so a scan at such a time is repeated later.
+   * Lists the indexed events, by a scan or by a query for each bucket. An event can be missing from the index while it moves to the partition for held events, so a scan at such a time is repeated later.
    */
   Cursor read(Set<Integer> buckets, boolean includesHeld) {
     long now = nanoTime.getAsLong();

@@ -13,7 +13,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.QueryResponse;
 import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 
-/** Reads stored events for the tools. */
+/** Reads stored events for administration tools such as {@code outboxctl}. */
 final class Selections {
   private Selections() {}
 

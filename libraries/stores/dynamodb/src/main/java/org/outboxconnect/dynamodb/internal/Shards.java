@@ -29,8 +29,7 @@ final class Shards {
   private static final long MAX_PAUSE_MILLIS = 1_000;
 
   /**
-   * How often the signal is repeated after new events, so that the relay reads again once the index
-   * has caught up.
+   * How often the signal is repeated after new events, so that the relay reads again once the index of unpublished events, which lags behind the table, has caught up.
    */
   private static final int REPEATED_SIGNALS = 2;
 
@@ -43,14 +42,13 @@ final class Shards {
   private final Set<String> known = new HashSet<>();
   private final Map<String, String> iterators = new HashMap<>();
 
-  /** Shards that have ended. Their children can be listed a little later. */
+  /** The shards that have ended, and whose child shards have not been found yet. DynamoDB may list the children only a little later. */
   private final Set<String> childless = new HashSet<>();
 
   private int rounds;
 
   /**
-   * Creates a reader that passes the bucket of each new event to {@code onInsert}, and all buckets
-   * after a gap.
+   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When it finds a new shard, it passes all buckets, because it may have missed some of that shard's records.
    */
   Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
     this.insertions = insertions;
@@ -102,8 +100,7 @@ final class Shards {
   }
 
   /**
-   * Opens the shards that are new, and returns whether there were any. Each is read from its end,
-   * because the signal makes the relay find what came before.
+   * Opens the shards that are new, and returns whether there were any. Each new shard is read from its end. Its earlier records can be skipped, because the relay is then signalled, and finds those events in the table's index.
    */
   private boolean openNewShards() {
     List<Shard> shards = new ArrayList<>();

@@ -31,7 +31,7 @@ import software.amazon.awssdk.services.dynamodb.model.TableStatus;
 import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 import software.amazon.awssdk.services.dynamodb.waiters.DynamoDbWaiter;
 
-/** The on-demand tables of an outbox or inbox. The items of the first one expire. */
+/** Defines the DynamoDB tables of an outbox or inbox, which use on-demand billing. The first table holds the events or the inbox entries, and has a time to live. An outbox has a second table for the state that its relays share. */
 class Tables implements Definition {
 
   static final String PENDING_INDEX = "pending";
@@ -70,8 +70,7 @@ class Tables implements Definition {
   }
 
   /**
-   * The definitions of an outbox's tables. The state has a table of its own, so that leases do not
-   * appear in the stream.
+   * The definitions of an outbox's tables. The state has a table of its own, so that the relays' frequent renewals of their leases do not appear in the stream of the events table.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =

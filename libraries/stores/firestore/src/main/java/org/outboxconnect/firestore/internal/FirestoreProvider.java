@@ -44,7 +44,7 @@ public final class FirestoreProvider extends DocumentProvider {
   /**
    * Creates a client that is not shared with other callers.
    *
-   * @param emulator {@code host:port}, which gets no real credentials; null for Google's service
+   * @param emulator the {@code host:port} of an emulator, to which no real credentials are sent; null to use Google's service
    */
   public static Firestore connect(String project, String database, @Nullable String emulator) {
     FirestoreOptions.Builder options =
@@ -59,7 +59,7 @@ public final class FirestoreProvider extends DocumentProvider {
     if (System.getenv("FIRESTORE_EMULATOR_HOST") == null) {
       try {
         options.setCredentials(
-            GoogleCredentials.getApplicationDefault()); // if the SDK loaded them, it would hide why that failed
+            GoogleCredentials.getApplicationDefault()); // Load the credentials here instead of leaving that to the SDK, which would hide the cause of a failure.
       } catch (IOException e) {
         throw new Failure.Known(Failure.NO_CREDENTIALS, String.valueOf(e.getMessage()));
       }
@@ -73,7 +73,7 @@ public final class FirestoreProvider extends DocumentProvider {
       case UNAVAILABLE, DEADLINE_EXCEEDED -> Failure.UNAVAILABLE;
       case UNAUTHENTICATED -> Failure.LOGIN;
       case PERMISSION_DENIED -> Failure.DENIED;
-      case FAILED_PRECONDITION -> Failure.MISSING; // an index
+      case FAILED_PRECONDITION -> Failure.MISSING; // The query needs an index that does not exist.
       default -> Failure.OTHER;
     };
   }

@@ -14,7 +14,7 @@ import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 
-/** One database, with the client that it owns. */
+/** Gives access to one Firestore database. Closing this store shuts down the client. */
 public record FirestoreStore(Firestore firestore, Duration timeout) implements DocumentDatabase {
 
   <T> T await(Future<T> call) {

@@ -11,8 +11,7 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Reads a query page by page. For a snapshot, it reads all pages at the time of the first. Without
- * a fixed time, an event could commit behind the cursor, and its successor appear on the next page.
+ * Reads a query page by page. If {@code isSnapshot} is true, all pages show the database as it was when the first page was read. Without that fixed time, an event could commit in a range that the cursor has already passed. A later event of the same aggregate could then appear on the next page, and be sent first.
  */
 final class Pages implements Cursor {
   private final FirestoreStore store;

@@ -44,8 +44,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in MongoDB. A <i>pass</i>, which is one run through the cursor of {@link #pending}, reads one majority-committed snapshot in the order of the sequence
- * numbers.
+ * An outbox in MongoDB. A <i>pass</i>, which is one run through the cursor of {@link #pending}, reads one majority-committed snapshot in the order of the sequence numbers. A <i>held</i> event is one that has to wait, and that a relay has flagged so that normal polls skip it.
  */
 public final class MongoEvents extends MongoState {
 
@@ -53,8 +52,7 @@ public final class MongoEvents extends MongoState {
   private static final int OLDEST_AT_ONCE = 10_000;
 
   /**
-   * The minimum number of events that are marked in transactions. Fewer are marked without one,
-   * because a frozen relay keeps a transaction's locks for a minute.
+   * The minimum number of events for which {@link #mark} uses transactions, which are faster for a backlog. It marks fewer events without a transaction, because a relay that freezes during a transaction keeps its locks for a minute.
    */
   private static final int BACKLOG = 500;
 
@@ -85,7 +83,7 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Lists the unpublished events of these buckets. Until {@code install} has added the indexes for
+   * Lists the unpublished events of these buckets. Until {@code outboxctl install} has added the indexes for
    * polling and for held events, every pass includes the held events.
    */
   @Override
@@ -142,7 +140,7 @@ public final class MongoEvents extends MongoState {
 
   /**
    * Finds the matching events that are not replays, oldest first. The query has no hint, so that it
-   * also works before {@code install} has added its index.
+   * also works before {@code outboxctl install} has added its index.
    */
   private FindIterable<BsonDocument> byAge(Bson filter) {
     return events
@@ -243,8 +241,7 @@ public final class MongoEvents extends MongoState {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
     }
-    // Mark in parallel transactions, because marking takes the server longer than all other work. A
-    // transaction has only one oplog entry, and two transactions use two cores.
+    // Mark in parallel transactions, because marking takes the server longer than all other work. A transaction writes one oplog entry instead of one for each event, and two transactions can use two of the server's cores.
     Parallel.map(
         Items.chunks(items, Math.min(Documents.PAGE, (items.size() + 1) / 2)),
         chunk -> {

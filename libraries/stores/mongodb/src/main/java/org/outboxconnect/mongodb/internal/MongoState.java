@@ -19,11 +19,11 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
-/** The collection with the leases and parked entries of an outbox. */
+/** Reads and writes the state collection of an outbox. It holds the relays' leases, which record who owns which buckets, and an entry for each parked event. */
 abstract class MongoState extends MongoOutboxCollections implements EventCollection {
 
   /**
-   * How far the majority may lag behind the last write. An idle primary writes only every ten
+   * How far the last write that a majority of the replica set has stored may lag behind the primary's last write. An idle primary writes only every ten
    * seconds, so a small lag proves nothing.
    */
   private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
@@ -75,7 +75,7 @@ abstract class MongoState extends MongoOutboxCollections implements EventCollect
 
   /**
    * Fails if writes no longer reach a majority of the replica set. Reads return only what a
-   * majority has, so the outbox would otherwise look empty.
+   * majority has, so without this check the outbox would merely look empty.
    */
   @Override
   public void requireDurable() {

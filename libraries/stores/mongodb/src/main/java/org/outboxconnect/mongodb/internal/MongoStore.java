@@ -18,7 +18,7 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
-/** One database, with the client that it owns. */
+/** Gives access to one MongoDB database. Closing this store closes the client. */
 public final class MongoStore implements DocumentDatabase {
 
   /** The error codes for a missing privilege, on a server and on Atlas. */
@@ -98,8 +98,7 @@ public final class MongoStore implements DocumentDatabase {
   }
 
   /**
-   * Closes the client on another thread. The driver ends its sessions first, and so waits for a
-   * server that hangs.
+   * Closes the client on another thread, so that the caller does not block. The driver ends its server sessions before it closes, and would keep the caller waiting if the server hangs.
    */
   @Override
   public void close() {

@@ -16,8 +16,7 @@ import org.outboxconnect.relay.store.StoreSession.Share;
 final class BucketLocks {
 
   /**
-   * Applies a lock function to each bucket. The keys are the same as in released connectors. They
-   * have 64 bits, so nobody picks them by chance.
+   * Applies a lock function to each bucket. The lock keys are the same as in earlier releases of the connector, so that relays of different releases exclude each other. The keys are 64-bit hashes, so an application will not use one of them by chance.
    */
   private static final String BUCKETS =
       "SELECT bucket FROM unnest(?::integer[]) AS bucket WHERE %s(hashtextextended(?, bucket))";
@@ -66,7 +65,7 @@ final class BucketLocks {
     }
     Queries.RowMapper<Share> share =
         row -> {
-          if (!row.getBoolean(3)) { // the lock was taken in another server session
+          if (!row.getBoolean(3)) { // This backend does not hold the lock that was just taken, so a transaction pooler has switched the server session.
             throw new UnusableTableException(pooler);
           }
           return new Share(row.getInt(1), row.getInt(2));

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /** How a polling relay, in a Connect task or embedded, reaches the PostgreSQL server. Its {@code toString} has no secrets. */
 public interface Endpoint extends Connections {
 
-  /** The name of a relay's main session starts with this. */
+  /** The prefix of the {@code application_name} of a relay's main database session. */
   String APPLICATION = "outbox-polling";
 
-  /** Opens a connection, which will wait for notifications if it listens. */
+  /** Opens a connection. Pass true if the caller will use it to wait for notifications with {@code LISTEN}. */
   Connection open(boolean listens) throws SQLException;
 
   @Override
@@ -19,8 +19,7 @@ public interface Endpoint extends Connections {
   }
 
   /**
-   * The name of an embedded relay; null for a Connect task. A task's connections start with the
-   * {@link SessionOptions}, and an embedded relay sets them once it has ruled out a pooler.
+   * The name of an embedded relay; null for a Connect task. The two also apply the {@link SessionOptions} differently. A task passes them as startup options when it connects. An embedded relay sets them after connecting, once it has checked that the connection does not go through a pooler.
    */
   @Nullable String instance();
 

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 
-/** Reads how a HikariCP pool connects, so that the relay needs none of its connections. */
+/** Reads how a HikariCP pool connects, so that the relay can open its own connections instead of borrowing from the pool. */
 final class HikariLogin implements Supplier<UrlEndpoint.Login> {
 
   private final DataSource dataSource;
@@ -47,8 +47,7 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
   }
 
   /**
-   * Returns the pool's current login. If the pool is closed, it looks for a new one, because a
-   * proxy, such as that of a refresh scope, closes its pool and creates one with a new login.
+   * Returns the pool's current login. If the pool is closed, this method looks for a new pool behind the data source. The data source can be a proxy, such as that of Spring Cloud's refresh scope, which closes its pool and creates another with a new login.
    */
   @Override
   public UrlEndpoint.Login get() {

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Tracks the position up to which no further row can appear. Positions are assigned before
+ * Tracks the position up to which no further row can appear in the outbox table. A row's <i>position</i> is its number from the table's sequence. Positions are assigned before
  * transactions commit, so a smaller one can become visible after a larger one.
  *
  * <p>A transaction that inserts holds a lock on the table from before it gets its position until
@@ -44,7 +44,7 @@ final class Horizon {
             .formatted(table.sequence(), table.oid());
   }
 
-  /** The last position that is known to be settled. */
+  /** The highest position up to which no further row can appear. */
   long position() {
     return position;
   }
@@ -59,7 +59,7 @@ final class Horizon {
   /** Advances the position if the transactions that were writing have ended. */
   void advance() throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(query)) {
-      statement.execute(); // the first query has ended before the second begins
+      statement.execute(); // The two queries run one after the other, so the last position is read before the locks.
       long last = Queries.map(statement.getResultSet(), row -> row.getLong(1)).get(0);
       statement.getMoreResults();
       Set<String> now =
@@ -71,7 +71,7 @@ final class Horizon {
       } else if (!prepared && Collections.disjoint(writers, now)) {
         position = candidate;
       } else {
-        return; // keep waiting with the same candidate
+        return; // Keep the candidate, which becomes the position once the transactions in writers have ended.
       }
       candidate = last;
       writers = now;

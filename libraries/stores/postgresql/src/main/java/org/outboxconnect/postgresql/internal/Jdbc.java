@@ -27,7 +27,7 @@ public final class Jdbc {
 
   private Jdbc() {}
 
-  /** Connects without DriverManager, which cannot see a plugin's driver. */
+  /** Connects without DriverManager, which cannot see a driver that the class loader of a Kafka Connect plugin has loaded. */
   public static Connection connect(String url, Properties properties) throws SQLException {
     Connection connection = new Driver().connect(url, properties);
     if (connection == null) {
@@ -36,7 +36,7 @@ public final class Jdbc {
     return connection;
   }
 
-  /** Whether a new connection may succeed without anybody's help. */
+  /** Whether a retry on a new connection may succeed without an operator's intervention. */
   public static boolean isTransient(SQLException failure) {
     return !String.valueOf(failure.getSQLState()).matches(PERMANENT_STATES)
         || Queries.isCollision(failure);

@@ -31,8 +31,7 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Returns a row if our own schema, {@code outbox_connect}, holds the only installation, and the role may use it. If the database has another installation too, the outbox in our schema could belong to another service. Without the privilege on that
-   * schema, {@code to_regclass} would fail.
+   * Returns a row if our own schema, {@code outbox_connect}, holds the database's only installation of Outbox Connect, and the role may use that schema. The first condition is needed because, with several installations, the outbox in our schema could belong to another service. The second is needed because {@code to_regclass} fails without the privilege on the schema.
    */
   private static final String MAY_USE_OWN_SCHEMA =
       """
@@ -63,7 +62,7 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
     return Queries.query(connection, FIND, table, configured).stream().findFirst();
   }
 
-  /** The failure of a session that finds another table or sequence under these names. */
+  /** Returns the exception to throw when a relay finds that the table or its sequence has been replaced by another of the same name. */
   UnusableTableException replaced() {
     return new UnusableTableException(
         new Problem(Problem.TABLE, "Table %s was replaced.".formatted(name)));

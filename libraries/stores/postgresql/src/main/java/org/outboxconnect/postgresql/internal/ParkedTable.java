@@ -9,7 +9,7 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 
-/** The relay's access to the table of parked events, whose rows operators read and release. */
+/** The relay's access to the table of parked events, in which operators inspect the events and release them for a retry. */
 final class ParkedTable {
 
   private static final String NONE = "0";
@@ -88,7 +88,7 @@ final class ParkedTable {
   }
 
   /**
-   * Whether an operator has removed the rows of some of these aggregates. If consecutive calls find the same aggregates, only the first returns true. They can find the same aggregates because the relay keeps blocking an aggregate while its event is in flight, even if the event's row is gone.
+   * Whether some of these blocked aggregates have no row left in the table of parked events, because an operator has resolved their events. If consecutive calls find the same aggregates, only the first returns true. They can find the same aggregates because the relay keeps blocking an aggregate while its event is in flight, even if the event's row is gone.
    */
   boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
     String before = lastResolved;

@@ -58,15 +58,15 @@ public final class PeekingSocketFactory extends SocketFactory {
   }
 
   /**
-   * Waits on the socket that this thread last found empty. The bytes stay there for the driver.
+   * Waits for bytes on the socket on which this thread's last peek found nothing. The bytes stay in the socket's buffer, for the driver to read.
    *
    * @return whether bytes have arrived
    * @throws IOException if the connection has ended, which the driver's peek would not report
    */
   public static boolean awaitBytes(int maxMillis) throws IOException, InterruptedException {
     PeekingSocket socket = EMPTY.get();
-    if (socket == null || socket.isClosed()) { // Connect reuses the threads of earlier tasks
-      Thread.sleep(1); // the driver has not peeked yet, or uses another factory
+    if (socket == null || socket.isClosed()) { // A closed socket can be left over from an earlier task, because Connect reuses threads.
+      Thread.sleep(1); // There is no socket to wait on, because the driver has not peeked yet or uses another factory. Pause briefly, and let the caller try to read.
       return true;
     }
     return socket.awaitBytes(maxMillis);
@@ -86,8 +86,7 @@ public final class PeekingSocketFactory extends SocketFactory {
   }
 
   /**
-   * A buffering socket whose peek does not wait. TLS is layered on top of it, and passes timeouts
-   * and reads down.
+   * A buffering socket whose peek does not wait. This also works with TLS, because the TLS socket wraps this socket and delegates its timeouts and reads to it.
    */
   private static final class PeekingSocket extends Socket {
     private final byte[] buffer = new byte[65_536];

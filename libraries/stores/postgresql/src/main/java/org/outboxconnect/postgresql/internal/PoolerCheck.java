@@ -50,7 +50,7 @@ final class PoolerCheck {
         && number(connection, IDLE_TIMEOUT) != settings.sessionTimeout().toMillis()) {
       return true;
     }
-    // A pooler either reuses the backend that was released last, or rotates its backends.
+    // Query two connections in turn. A pooler either reuses the backend that was released last, so that the other connection gets this backend, or rotates its backends, so that this connection gets a different one.
     try (Connection other = endpoint.open()) {
       for (int round = 0; round < ROUNDS; round++) {
         if (number(connection, BACKEND) != backend || number(other, BACKEND) == backend) {

@@ -23,13 +23,11 @@ import org.postgresql.PGConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connection that holds a relay's locks, reads and marks. It is in autocommit throughout. */
+/** A polling relay's session with PostgreSQL. Its connection holds the advisory locks through which the relay owns its buckets, reads events, and marks them as published. The connection is always in autocommit mode. */
 public final class PostgresSession implements StoreSession {
 
   /**
-   * Marks events as published. It matches IDs as well as positions, because another event may have
-   * the position after a TRUNCATE. IS TRUE keeps the IDs from becoming a join, which could begin
-   * with all unpublished rows. The setting {@code outbox.marking} lets the table skip its
+   * Marks events as published. It matches IDs as well as positions, because another event may have the same position after a TRUNCATE. {@code IS TRUE} keeps the planner from turning the subquery for the IDs into a join, whose plan could start by reading all unpublished rows. The setting {@code outbox.marking} lets the table skip its
    * validation rules.
    */
   private static final String MARK =
@@ -60,8 +58,7 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * While events are held back, only one in this many periodic table checks restarts reading at the first position, because reading from
-   * the first position passes over all of those events.
+   * Each periodic table check normally restarts reading at the first position. While events are held back, only one in this many checks does so, because such a read has to scan all of the waiting events again.
    */
   private static final int CHECKS_PER_REWIND = 60;
 
@@ -103,8 +100,7 @@ public final class PostgresSession implements StoreSession {
    */
   private void keepAlive() throws SQLException {
     Queries.run(connection, "SELECT 1");
-    // Take the notifications, or the driver would collect them without limit while the task is not
-    // polled.
+    // Take the notifications, or the driver would collect them without limit while Connect does not poll the task, for example because the task is paused.
     if (connection.unwrap(PGConnection.class).getNotifications().length > 0) {
       notified.set(true);
     }
@@ -147,7 +143,7 @@ public final class PostgresSession implements StoreSession {
           if (System.nanoTime() - nextCheckNanos >= 0) {
             verify();
             if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
-              scan.rewind(); // finds rows that were unmarked, or written after an undetected setval
+              scan.rewind(); // Read from the first position again. That finds rows whose published_at was cleared, and rows that got a low position after an undetected setval on the sequence.
             }
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }
@@ -184,7 +180,7 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Whether the rows of the last read are durable. Ownership needs no further proof: the statement
+   * Whether the rows of the last read are durable. That this session still owns its buckets needs no separate proof, because the statement
    * that follows a read shows that the session, and so its locks, still exist.
    */
   @Override
@@ -193,8 +189,7 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Marks events as published. A confirmation is a synchronous commit, which also makes durable
-   * what others have committed without waiting.
+   * Marks events as published. If {@code confirm} is true, this method always makes a synchronous commit, even if it marks no row. That commit also makes the events durable that writers have committed asynchronously.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
@@ -231,7 +226,7 @@ public final class PostgresSession implements StoreSession {
         return statement.execute(FLUSH.formatted(write));
       } catch (SQLException e) {
         if (Problem.concernsTable(e)) {
-          statement.execute("ROLLBACK"); // verify still needs the session
+          statement.execute("ROLLBACK"); // End the failed transaction, because verify() runs next on this connection.
         }
         throw e;
       }
@@ -314,7 +309,7 @@ public final class PostgresSession implements StoreSession {
     }
   }
 
-  /** Repeats the checks of the start. A missing trigger only delays events, so it is logged. */
+  /** Repeats the table checks that ran when the session was opened. A missing notification trigger only delays events, so it is logged instead of failing the session. */
   private void verify() throws SQLException {
     for (Problem problem : TableCheck.problems(connection, store.settings)) {
       if (!problem.key().equals(Problem.NOTIFY)) {

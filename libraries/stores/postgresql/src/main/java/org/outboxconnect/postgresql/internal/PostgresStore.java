@@ -98,7 +98,7 @@ public final class PostgresStore implements OutboxStore {
     }
   }
 
-  /** The problem of a connector whose settings omit {@code explicit.topics}, if some are in use. */
+  /** Checks a connector whose settings omit {@code explicit.topics}, the list of topics that an event may name as its destination. Returns a problem if the outbox already accepts such topics. */
   public List<Problem> omittedTopics() {
     try (Connection connection = endpoint.open()) {
       Optional<OutboxTable> table = OutboxTable.find(connection, settings.table());
@@ -113,8 +113,7 @@ public final class PostgresStore implements OutboxStore {
   }
 
   /**
-   * Registers the relay if possible, so that writers switch to it before Connect reports the task
-   * as running. Each session registers again.
+   * Registers the relay in {@code outbox_registry} if possible, so that writers store events in a form that polling can read before Connect reports the task as running. A failure is ignored, because each session registers again when it opens.
    */
   public void tryToRegister() {
     try (Connection connection = endpoint.open()) {

@@ -16,7 +16,7 @@ public record Problem(String key, String text) {
   static final String TABLE = "table";
   static final String NOTIFY = "notify.enabled";
 
-  /** The hint for a protocol violation. PgBouncer refuses session settings, which it can't keep. */
+  /** The hint for a protocol violation. PgBouncer reports that error if a client passes session settings when it connects, because it cannot preserve them. */
   private static final String POOLER =
       " [Hint: if that is a pooler, give the host and port of the server itself]";
 

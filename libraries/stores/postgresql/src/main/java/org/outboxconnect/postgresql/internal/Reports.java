@@ -57,7 +57,7 @@ public final class Reports extends PendingErrors {
   /**
    * Creates a collector without connecting.
    *
-   * @param slot null for the polling relay, which calls {@link #setOutbox}
+   * @param slot the slot of a CDC relay, which identifies its outboxes; null for the polling relay, which identifies its outbox with {@link #setOutbox}
    */
   public Reports(Connections connections, @Nullable String slot) {
     this.connections = connections;

@@ -43,13 +43,13 @@ public final class SessionOptions {
   public static Properties driverProperties(boolean listens) {
     Properties properties = new Properties();
     properties.setProperty(
-        "targetServerType", "primary"); // after a failover, the name may lead to a standby
+        "targetServerType", "primary"); // After a failover, the host name may point to a standby.
     properties.setProperty("ApplicationName", Endpoint.APPLICATION);
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("loginTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(SOCKET_SECONDS));
     properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty("logServerErrorDetail", "false"); // the detail may contain a row
+    properties.setProperty("logServerErrorDetail", "false"); // An error's DETAIL may quote a row's data.
     if (listens) {
       properties.setProperty("socketFactory", PeekingSocketFactory.class.getName());
     }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the next outbox rows in the buckets that a polling relay owns.
  *
- * <p>Suppose that event A was committed before event B of the same aggregate was inserted. A then has the smaller position, and every query that sees B also sees A. To keep that order, each query covers every position at which there can be a row that the relay does not know yet, and reads the rows in the order of their positions. Held events are not moved out of the way. Instead, later queries begin at a position above them.
+ * <p>Suppose that event A was committed before event B of the same aggregate was inserted. A then has the smaller position, and every query that sees B also sees A. To keep that order, each query covers every position at which there can be a row that the relay does not know yet, and reads the rows in the order of their positions. Events that have to wait, for example behind a parked event, stay unchanged in the table. Later queries avoid them by beginning at a position above them.
  */
 final class TableScan {
 
@@ -69,8 +69,7 @@ final class TableScan {
     List<EventRow> retries = reader.read(query.retries());
     OutboxReader.Rows found =
         query.limit() == 0 ? new OutboxReader.Rows(List.of(), true) : readNewRows(query);
-    // Check after the queries, because a reset just before them makes them miss the first of the
-    // new rows.
+    // Check for a reset of the sequence after the queries. An earlier check would overlook a reset just before them, which makes them miss the new rows with low positions.
     if (sequence.wasReset(reader.walEnd())) {
       LOG.info("The sequence of {} was reset; reading from the start", table.name());
       horizon.reset();

@@ -14,7 +14,7 @@ import org.outboxconnect.sql.internal.Table;
  */
 record EventColumns(Table outbox, long maxBytes) {
 
-  /** The columns of {@link #event}. */
+  /** Returns the select list of the four columns that {@link #event} reads. */
   String identity(Sql sql) {
     return "position, id, aggregate_type, " + upTo(sql, "aggregate_id", maxBytes);
   }

@@ -34,7 +34,7 @@ final class EventReader {
   private long cursor = Scan.START;
 
   /**
-   * The maximum number of events in the next read. It doubles after each read whose events all fit into the batch. It keeps the database from measuring many payloads that then do not fit.
+   * The maximum number of events in the next read. It doubles after each read whose events all fit into the batch. This limit keeps the database from measuring many payloads that then do not fit.
    */
   private int limit = 100;
 

@@ -15,7 +15,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Chooses the next events in an outbox that has {@link Lanes}. A lane is a value of the indexed column {@code lane}. Each bucket has two lanes: one for its held events, and one for its other unpublished events. <p>The cursor is the position up to which earlier scans have read. The first statement reads a window of positions above the cursor, including held events. A second statement then reads the events at or below the cursor that are not held, which finds late commits and replays. Because it runs later, the second statement sees every earlier event of an aggregate that the first statement has not read.
+ * Chooses the next events in an outbox that has {@link Lanes}. A lane is a value of the indexed column {@code lane}. Each bucket has two lanes: one for its <i>held</i> events, which have to wait, and one for its other unpublished events. <p>The cursor is the position up to which earlier scans have read. The first statement reads a window of positions above the cursor, including held events. A second statement then reads the events at or below the cursor that are not held, which finds late commits and replays. Because it runs later, the second statement sees every earlier event of an aggregate that the first statement has not read.
  */
 final class LaneScan implements Scan {
 
@@ -47,7 +47,7 @@ final class LaneScan implements Scan {
     long to = from + (long) Math.min((double) (top - from), wanted * spread);
     List<Key> window = to == from ? List.of() : window(sql, query, from, to, 2 * wanted);
     if (window.size() == 2 * wanted) {
-      // the window was cut off, so some aggregates may lack earlier events
+      // The row limit has cut off the window, so the earlier events of some aggregates may be missing from it. Return nothing, and use a narrower window for the next read.
       spread = Math.max(1, spread / MAX_STEP);
       return new Found(List.of(), List.of(), from, false);
     } else if (to < top) {

@@ -40,8 +40,7 @@ final class SqlStore implements OutboxStore {
   final StoreSettings settings;
 
   /**
-   * The IDs of sessions that could not end their leases. The next session ends them, and so need
-   * not wait for them to expire.
+   * The IDs of this relay's earlier sessions that could not end their leases, and so still own buckets. The next session ends those leases, so that it does not have to wait for them to expire.
    */
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
@@ -63,8 +62,8 @@ final class SqlStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     boolean hasLanes = check();
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
-    if (rejected.isPresent()) { // transient, so that the application starts; its writers still work
-      database.close(); // a corrected global setting applies only to new connections
+    if (rejected.isPresent()) { // The database has rejected a trial run of the relay's statements. Report that as a transient failure, which does not keep an application with an embedded relay from starting, because the application can still write events.
+      database.close(); // Make the next attempt reconnect. If an operator corrects a global server setting, the change applies only to new connections.
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
     }
     return new SqlSession(this, hasLanes);

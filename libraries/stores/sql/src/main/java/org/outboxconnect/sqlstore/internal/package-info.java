@@ -1,4 +1,4 @@
-/** The polling store for the databases that have an SqlDialect. */
+/** The polling relay's access to an outbox in the databases that have an {@code SqlDialect}: MySQL, MariaDB, H2 and SQLite. */
 @NullMarked
 package org.outboxconnect.sqlstore.internal;
 

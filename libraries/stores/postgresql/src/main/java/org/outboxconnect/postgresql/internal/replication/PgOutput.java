@@ -61,7 +61,7 @@ public final class PgOutput {
   public record Emitted(boolean isTransactional, long lsn, String prefix, ByteBuffer content)
       implements Message {}
 
-  /** An update, delete, truncate, type or origin. */
+  /** A message that the relay does not need: Update, Delete, Truncate, Type or Origin. */
   public record Ignored() implements Message {}
 
   /** Thrown if the server sends a kind of message or value that this version of the protocol does not define. */
@@ -114,7 +114,7 @@ public final class PgOutput {
     fields.get(); // replica identity
     Map<String, Integer> types = new LinkedHashMap<>();
     for (int left = fields.getShort(); left > 0; left--) {
-      fields.get(); // whether it is part of the key
+      fields.get(); // whether the column is part of the key
       types.put(name(fields), fields.getInt());
       fields.getInt(); // type modifier
     }
@@ -123,7 +123,7 @@ public final class PgOutput {
 
   private static Insert insert(ByteBuffer fields) {
     int oid = fields.getInt();
-    fields.get(); // a new row
+    fields.get(); // the byte 'N', which announces the new row
     return new Insert(oid, fields);
   }
 
