@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The role and its secrets exactly as configured. They are read from the original settings, because {@code ConfigDef} trims the values that it parses. */
+/** The database user, its password and the password of the TLS key, exactly as configured. They are read from the original settings, because {@code ConfigDef} trims the values that it parses. */
 final class Credentials {
 
   /** Opens a connection. */

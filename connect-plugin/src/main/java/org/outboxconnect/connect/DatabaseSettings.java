@@ -37,8 +37,7 @@ final class DatabaseSettings implements Endpoint {
   static final String DRIVER_PREFIX = "driver.";
 
   /**
-   * Matches the keys that are passed to the driver. It excludes the properties that have a key
-   * above, and those that the relay depends on.
+   * Matches the {@code driver.*} keys that are passed to the JDBC driver. It excludes the driver properties that are set through one of the {@code database.*} keys above, and those that the relay sets itself because it depends on their values.
    */
   static final Pattern OF_DRIVER =
       Pattern.compile(

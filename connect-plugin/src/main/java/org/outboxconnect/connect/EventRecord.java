@@ -77,7 +77,7 @@ final class EventRecord extends SourceRecord {
   EventRecord(Message message, String table) {
     super(
         Map.of("table", table),
-        Map.of("position", message.receipt().event().position()), // only for people to read
+        Map.of("position", message.receipt().event().position()), // This offset is only informational. The relay never resumes from it.
         message.topic(),
         message.partition(),
         message.original() == null ? Schema.STRING_SCHEMA : Schema.OPTIONAL_BYTES_SCHEMA,

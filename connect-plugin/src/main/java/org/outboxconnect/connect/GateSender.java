@@ -33,7 +33,7 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // Look up each topic only once, and reuse an aggregate's first refusal for its later messages. If the answer changed within the list, a message could overtake an earlier one that was refused.
+    // Look up each topic only once, and reuse an aggregate's first refusal for its later messages. If each message had its own lookup, a topic could become available in the middle of the list, and a message could then overtake an earlier message that was refused.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());

@@ -26,7 +26,7 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Relays outbox events from a replication slot. Debezium's PostgreSQL connector or the direct
- * reader decodes the WAL; this class owns the settings, the checks and the resume position that
+ * reader, which is this project's own decoder, decodes the WAL. This class owns the settings, the checks and the resume position that
  * delivery depends on.
  */
 public final class OutboxCdcSource extends SourceConnector {

@@ -36,8 +36,7 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Converts a key or a value. For a value, it also consumes the headers in which the task has
-   * noted the payload's format and the original headers. It then makes the event's trace context current for the send.
+   * Converts a key or a value. For a value, it also reads and removes two internal headers. One names the payload's format, and the other contains the headers that the application originally gave the record. It then makes the event's trace context the current one on this thread, so that the producer's send continues the writer's trace.
    */
   @Override
   public byte @Nullable [] fromConnectData(
@@ -46,7 +45,7 @@ public final class OutboxConverter implements Converter, Versioned {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }
     byte[] bytes = convertValue(topic, headers, schema, value);
-    WriterTrace.enter(headers); // this is the last plugin before the producer sends
+    WriterTrace.enter(headers); // Done here because the value converter is the last plugin before the producer sends.
     return bytes;
   }
 
@@ -67,11 +66,11 @@ public final class OutboxConverter implements Converter, Versioned {
       restoreOriginal(headers);
       return bytes;
     } catch (IllegalArgumentException e) {
-      throw altered(topic); // without the cause, which quotes the payload
+      throw altered(topic); // The cause is omitted, because its message quotes the payload.
     }
   }
 
-  /** Restores the application's original headers, and puts them before those that were added. */
+  /** Restores the application's original headers, and puts them before the headers that were added to the record later. */
   private static void restoreOriginal(Headers headers) {
     Header note = headers.lastHeader(Envelope.HEADERS_NOTE);
     if (note != null) {

@@ -59,8 +59,7 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * Returns the errors of settings that do not fit together, by key. PostgreSQL needs its own keys,
-   * and any other database needs a URL. Explicit topics need {@link OutboxConverter}.
+   * Returns the errors of settings that do not fit together, by key. PostgreSQL needs the keys for the host, the database name and the user, and any other database needs a URL. The setting {@code explicit.topics}, which lets events name their own topics, needs {@link OutboxConverter}.
    */
   static SortedMap<String, String> combinationErrors(Map<String, String> settings) {
     SortedMap<String, String> errors = new TreeMap<>();
@@ -109,9 +108,9 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * The store of {@code database.url}. It does not connect yet.
+   * Creates the store for the database that {@code database.url} names. It does not connect yet.
    *
-   * @throws ConnectException if the URL is invalid, or has no store or driver
+   * @throws ConnectException if the URL is invalid, or if no store implementation or driver is installed for it
    */
   OutboxStore urlStore() {
     Map<String, String> given = originalsStrings();
@@ -159,7 +158,7 @@ final class PollingConfig extends RelaySettings {
   /**
    * Creates the store for PostgreSQL. It does not connect yet.
    *
-   * @param checkInterval how often the table is checked and read from its first position
+   * @param checkInterval how often the relay checks the outbox table, and searches it for unpublished events from the beginning instead of from the last position read
    */
   PostgresStore store(Reports reports, Duration checkInterval) {
     return new PostgresStore(

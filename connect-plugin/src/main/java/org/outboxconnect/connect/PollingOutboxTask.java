@@ -44,7 +44,7 @@ public final class PollingOutboxTask extends SourceTask {
 
   private static final Logger LOG = LoggerFactory.getLogger(PollingOutboxTask.class);
 
-  /** The pause between two attempts to open a session. */
+  /** The pause between two attempts to open a database session. */
   private static final long PAUSE_MILLIS = 1_000;
 
   private final WorkerSetup worker = new WorkerSetup();
@@ -69,9 +69,9 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Creates a task with other timers.
+   * Creates a task with the given intervals instead of the default ones.
    *
-   * @param checkInterval how often the table is checked and read from its first position
+   * @param checkInterval how often the task checks the outbox table, and searches it for unpublished events from the beginning instead of from the last position read
    * @param gracePeriod how long a running task waits for its table to become usable again
    */
   PollingOutboxTask(Duration checkInterval, Duration gracePeriod) {
@@ -123,8 +123,7 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Returns the next events, or null if none came within a moment. Waits out a database that can't
-   * be reached.
+   * Returns the next events, or null if none came within a moment. While the database cannot be reached, the task does not fail, and each call tries to connect again.
    *
    * @throws ConnectException if an operator has to correct the login, the table or its privileges
    */
@@ -162,7 +161,7 @@ public final class PollingOutboxTask extends SourceTask {
     Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
     engine = opened;
     idleMarker.use(opened);
-    // Declare where this task sends events, which fails if another live relay has a different destination. That failure counts as transient, because the tasks of a reconfigured connector restart one by one.
+    // Declare where this task sends events, which fails if another live relay has a different destination. That failure counts as transient, because the tasks of a reconfigured connector restart one by one, so the other relay may be a task that still has the old settings.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
@@ -176,8 +175,7 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Waits for an unusable table during the grace period, and then fails the task. Recreating a
-   * table and granting its privileges takes several transactions. A task that has never relayed
+   * Waits for an unusable table during the grace period, and then fails the task. The task waits because an operator may be recreating the table and granting its privileges, which takes several transactions. A task that has never relayed
    * fails at once.
    */
   private void awaitTable(StoreException cause) throws InterruptedException {
@@ -206,7 +204,7 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Takes the outcome of a record. Connect calls it for each polled record, whatever the outcome.
+   * Receives the outcome of sending a record. Connect calls it for each polled record, whatever the outcome.
    *
    * @param metadata null if Kafka has refused the record, or a transformation has dropped it
    */
@@ -236,7 +234,7 @@ public final class PollingOutboxTask extends SourceTask {
     }
     started.stop();
     if (idleMarker.hasFailed()) {
-      closeEngine(); // marking later events would leave only the earlier ones to be resent
+      closeEngine(); // Marking has already failed for some events, so mark no more. If later events were marked, only the earlier ones would be sent again, after those later events.
     } else if (engine != null) {
       try {
         engine.finish(!started.hasGivenUp());
@@ -309,9 +307,7 @@ public final class PollingOutboxTask extends SourceTask {
     }
 
     /**
-     * Returns the advice for a refused event. With {@code errors.tolerance=all}, the event is
-     * parked at once: an exactly-once worker fails the task despite that setting, so each further
-     * attempt would cost a restart.
+     * Returns the advice for a refused event. With {@code errors.tolerance=all}, the event is parked at once instead of being retried. The reason is that an exactly-once worker fails the task at each refusal despite that setting, so each further attempt would cost a restart of the task.
      */
     @Override
     public String remedyAfterRefusal() {

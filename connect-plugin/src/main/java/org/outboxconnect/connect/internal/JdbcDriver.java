@@ -7,8 +7,7 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.postgresql.internal.Jdbc;
 
 /**
- * Connects through the PostgreSQL JDBC driver, and explains the failure if that is missing. The
- * slim archive has no JDBC driver, and Connect reports a LinkageError without its cause.
+ * Connects through the PostgreSQL JDBC driver, and explains the failure if the driver is missing. That can happen with the slim archive, the plugin's distribution for workers that already have Debezium, which contains no JDBC driver. Without this class, Connect would report only a {@code LinkageError} without its cause.
  */
 public final class JdbcDriver {
 
@@ -49,7 +48,7 @@ public final class JdbcDriver {
   }
 
   /**
-   * A failed login with an authentication plugin's token. The driver's exception is not attached as the cause: the innermost SQLSTATE decides whether the connection is retried, and that has to be this exception's transient 08001.
+   * A failed login with an authentication plugin's token. The driver's exception is not attached as the cause: the innermost SQLSTATE in the chain of causes decides whether the connection is retried. That SQLSTATE has to be this exception's 08001 (unable to connect), which counts as transient.
    */
   public static final class RejectedToken extends SQLException {
     private static final long serialVersionUID = 1L;

@@ -34,7 +34,7 @@ public final class MaskedErrors {
       if (value.name().startsWith("database.")) {
         for (String error : value.errorMessages()) {
           LOG.warn("Validation rejected {}: {}", value.name(), error);
-          // The hints for these keys reveal no value.
+          // Repeat only the error's hint, which is its advice on how to fix the problem. That is safe, because the hints for these keys never contain a configured value.
           String problem =
               value.name()
                   + " was rejected. If this response hides the cause, see the worker's log";

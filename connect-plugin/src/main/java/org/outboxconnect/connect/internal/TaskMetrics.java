@@ -13,7 +13,7 @@ public final class TaskMetrics {
 
   private TaskMetrics() {}
 
-  /** Does nothing on an older worker. */
+  /** Exposes the counters as the task's plugin metrics. On a worker older than Connect 4.1, it only logs that they are unavailable. */
   public static void register(PluginCounters counters, SourceTaskContext context) {
     PluginMetrics metrics;
     try {

@@ -7,24 +7,23 @@ import java.sql.SQLException;
 
 /**
  * The transaction in which {@link OutboxProducer} writes. The producer calls each method on the
- * thread that sends, and keeps no result.
+ * thread that sends, and does not cache the results.
  */
 public interface CurrentTransaction {
   /**
    * Returns an ID that distinguishes this transaction from the other open ones. Records without a
-   * key keep their order while this stays the same.
+   * key keep their order as long as they are sent with the same ID.
    */
   String id() throws SQLException;
 
   /** Writes the event, for example with {@link OutboxWriter#append}. */
   void append(OutboxEvent event) throws SQLException;
 
-  /** Makes the transaction's commit fail, because a record is missing from it. */
+  /** Makes the transaction's commit fail. The producer calls this when it could not write a record, so that the transaction does not commit without that record. */
   void preventCommit() throws SQLException;
 
   /**
-   * Returns the implementation for JDBC. After a failure it closes the connection, because the
-   * statements that follow a rollback would commit as a new transaction.
+   * Returns the implementation for JDBC. To prevent a commit after a failure, it closes the connection. A rollback alone would not be enough, because the statements that follow it would commit as a new transaction.
    */
   static CurrentTransaction jdbc(OutboxWriter writer, ConnectionSource connections) {
     return new JdbcTransaction(

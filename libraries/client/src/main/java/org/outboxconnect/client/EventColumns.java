@@ -17,7 +17,7 @@ import org.outboxconnect.contract.internal.Envelope;
 /** Holds validated events as the schema's write functions take them: one array per column. */
 final class EventColumns {
 
-  // A message to PostgreSQL can't exceed 1 GiB, and the driver copies it more than once.
+  // Limits the total length of the payloads and headers of one call. A message to PostgreSQL cannot exceed 1 GiB, and the driver copies it more than once.
   private static final long MAX_CHARACTERS = 256L << 20;
 
   private final String[] ids;
@@ -114,8 +114,7 @@ final class EventColumns {
   }
 
   /**
-   * Returns the text of column {@code payload} for this value: the value itself, or an envelope
-   * around it if the event has an explicit topic.
+   * Returns the text of column {@code payload} for this value: the value itself, or, if the event has an explicit topic, an {@link Envelope} that wraps the value together with that topic. An explicit topic is a topic that the event names itself, instead of getting it from its aggregate type.
    */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()

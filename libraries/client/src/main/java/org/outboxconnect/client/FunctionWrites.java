@@ -28,8 +28,7 @@ final class FunctionWrites implements PostgresWrites {
 
   /**
    * Calls the write function with one array per column. The text is the same for any number of
-   * events, so that the driver prepares it once. The casts let PostgreSQL, not the driver, turn
-   * text into uuid and jsonb: Vert.x accepts strings only for a parameter whose type is text[]. The
+   * events, so that the driver prepares it once. The casts let PostgreSQL, not the driver, turn text into uuid and jsonb. That is needed for the Vert.x client, which accepts an array of strings only for a parameter whose type is text[]. The
    * writer already knows the IDs, so the statement returns only their number.
    */
   private static final String ARRAY_FORM =
@@ -99,7 +98,7 @@ final class FunctionWrites implements PostgresWrites {
 
   /**
    * Whether the row form can write these events. It takes a single event, but not JSON with an
-   * explicit topic, because only the array form measures the size of such a payload on the text as it is given.
+   * explicit topic, because the size of such a payload has to be measured on the text as it is given. Only the array form does that, since the row form receives the payload already converted to {@code jsonb}.
    */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1
@@ -137,7 +136,7 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Writes one event with the row form. That takes the ID last, whereas the array form takes it
+   * Writes one event with the row form. The row form takes the ID as its last argument, whereas the array form takes it
    * first.
    */
   private void writeRow(Connection connection, List<String[]> arguments) throws SQLException {
@@ -148,7 +147,7 @@ final class FunctionWrites implements PostgresWrites {
       statement.setString(arguments.size(), arguments.get(0)[0]);
       statement.execute();
     } catch (SQLException failure) {
-      if ("42501".equals(failure.getSQLState())) { // as after SET ROLE or a REVOKE
+      if ("42501".equals(failure.getSQLState())) { // Permission was denied, for example after SET ROLE or a REVOKE. Use the array form for this login from here on.
         singleEvents.put(login(connection), SingleEvents.ARRAY_FORM);
       }
       throw failure;

@@ -9,9 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guards a handler's connection, so that only the transaction's owner can end it. The inbox has
- * already recorded messages whose effects are not written yet, and a commit would store those
- * records without the effects.
+ * Guards the connection that is given to a handler, the application's code that applies a consumed message, so that the handler cannot end the transaction. While a handler runs, the inbox has already recorded messages whose effects are not written yet. A commit by the handler would store those records without the effects.
  */
 final class HandlerConnection implements InvocationHandler {
 

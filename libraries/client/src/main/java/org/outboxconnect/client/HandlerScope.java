@@ -10,7 +10,7 @@ import org.outboxconnect.client.internal.jdbc.TransactionStatus;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 
 /**
- * A savepoint around recording and applying messages, so that a failure leaves nothing behind,
+ * Sets a savepoint around the work of recording messages in the inbox and applying them with the application's handler, so that a failure leaves nothing behind,
  * whatever the caller does with the exception.
  */
 final class HandlerScope {
@@ -87,7 +87,7 @@ final class HandlerScope {
       String state = e.getSQLState() == null ? "" : e.getSQLState();
       switch (state) {
         case "25P02" -> throw CallerTransaction.aborted(what, e);
-        // No transaction is open, or the open one does not have this savepoint.
+        // Either no transaction is open (25P01), or the open transaction does not have this savepoint (3B001). In both cases, the handler has ended the original transaction.
         case "25P01", "3B001" -> throw ended("committed or rolled back", e);
         default -> throw e;
       }
@@ -99,14 +99,13 @@ final class HandlerScope {
       savepoint.rollBack();
       savepoint.release();
     } catch (SQLException e) {
-      failure.addSuppressed(e); // the connection broke, or the handler has ended the transaction
+      failure.addSuppressed(e); // The rollback to the savepoint has failed, because the connection broke or the handler has ended the transaction.
       rollBackUnlessAborted(failure);
     }
   }
 
   /**
-   * Rolls back on a database that does not abort transactions itself. Otherwise, what the handler
-   * wrote after the end of the transaction could be committed.
+   * Rolls the whole transaction back if the database, unlike PostgreSQL, does not abort a transaction after a failed statement. Without this rollback, the caller could commit what the handler wrote after it had ended the original transaction.
    */
   private void rollBackUnlessAborted(Throwable failure) {
     try {

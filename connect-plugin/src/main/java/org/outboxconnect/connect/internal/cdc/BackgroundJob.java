@@ -26,7 +26,7 @@ final class BackgroundJob implements AutoCloseable {
     this.thread = thread;
   }
 
-  /** A thread with room for one waiting request, which a newer one replaces. */
+  /** Creates an executor with one thread and room for one waiting request. A newer request replaces the waiting request. */
   static ExecutorService newThread(String name) {
     return new ThreadPoolExecutor(
         1,

@@ -25,7 +25,7 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers Connect's {@code config/validate}: the values first, then the database. */
+/** Answers Connect's {@code config/validate} request for the CDC connector. It checks the settings first, and checks the database only if they are valid. */
 public final class CdcValidation {
 
   private static final Logger LOG = LoggerFactory.getLogger(CdcValidation.class);
@@ -95,7 +95,7 @@ public final class CdcValidation {
   }
 
   /**
-   * Replaces {@code on.violation=park} with {@code fail} while the outbox schema is too old to store a parked event. The setting is replaced instead of rejected, because whoever deploys the connector may not know the schema's version. {@link RecoveryWatch} restarts the task after the
+   * Replaces {@code on.violation=park} with {@code fail} while the outbox schema needs a migration before it can store a parked event. The setting is replaced instead of rejected, because whoever deploys the connector may not know the schema's version. {@link RecoveryWatch} restarts the task after the
    * migration.
    */
   static Map<String, String> withPossiblePolicy(Map<String, String> settings) {

@@ -5,10 +5,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code linger.ms} that applies only while a backlog drains. Without such a delay, the producer sends a
+ * Delays the producer so that it sends larger requests, as its setting {@code linger.ms} would, but only while a backlog drains. Without such a delay, the producer sends a
  * few records per request, which triples the broker's CPU time per event.
  *
- * <p>The producer sends its next request only after it has reported the previous request's records through {@code commitRecord}. This class delays that call, so that more records collect for the next request. A producer that is behind is never delayed.
+ * <p>The producer sends its next request only after it has reported the previous request's records through {@code commitRecord}. This class delays that call, so that more records collect for the next request. The producer is never delayed if enough records to fill a request are already waiting for it.
  */
 final class Linger {
 
@@ -46,8 +46,7 @@ final class Linger {
 
   /**
    * Counts a reported record, and delays the producer's thread during a backlog. Call it from
-   * {@code commitRecord}. An exactly-once worker calls that on the task's thread, which is never
-   * delayed.
+   * {@code commitRecord}. An exactly-once worker calls {@code commitRecord} on the task's own thread, and this method never delays that thread.
    */
   synchronized void reported() {
     unreported--;

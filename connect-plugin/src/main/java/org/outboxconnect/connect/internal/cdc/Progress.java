@@ -37,15 +37,14 @@ final class Progress {
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
   /**
-   * The position of the last record handed to the task's send queue, the {@code SendGate}. That record is acknowledged by the time a
-   * session begins.
+   * The position of the last record handed to the task's send queue, the {@code SendGate}. When a new session begins, Kafka has already acknowledged that record, because the task waits for the acknowledgment before it reconnects.
    */
   Position sent = Position.NONE;
 
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();
 
-  /** Logs each finding once while it lasts. */
+  /** Logs the warnings and possible gaps that a database check has found, except those that the previous check had found too. */
   synchronized void report(Findings findings) {
     for (String warning : findings.warnings()) {
       if (!warnings.contains(warning)) {

@@ -83,7 +83,7 @@ final class Relay {
     current.sent(records, lastReceipt);
   }
 
-  /** Opens a session, or leaves that to a later poll. */
+  /** Opens a session. If that fails for a reason that may pass, a later call of {@link #fillGate} tries again. Any other failure is thrown. */
   void connect() {
     try {
       Session opened = new Session(services);
@@ -123,9 +123,7 @@ final class Relay {
   }
 
   /**
-   * Whether the checks have been failing for long enough to fail the task. The task waits because
-   * an operator may be in the middle of a repair, and because {@link RecoveryWatch} has to see the
-   * cause.
+   * Whether the checks of the database have been failing for long enough to fail the task. The task does not fail at once, because an operator may be in the middle of a repair. The delay also lets {@link RecoveryWatch} see the same failure, so that it restarts the task when the checks pass again.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {
@@ -161,7 +159,7 @@ final class Relay {
     return current == null ? Observation.Parking.FINAL : current.parkingOf(record);
   }
 
-  /** Parks a record that has failed the task. Without a session, the next task fails again. */
+  /** Parks a record that has caused the task to fail, so that the restarted task can continue past it. If no session is open, the record cannot be parked, and the restarted task fails on the same record again. */
   void park(SourceRecord record, Culprit culprit) {
     Session current = session;
     if (current != null) {

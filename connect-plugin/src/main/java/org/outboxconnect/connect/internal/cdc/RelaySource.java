@@ -49,7 +49,7 @@ final class RelaySource implements EventSource {
     this.mayReroute = parks && !connector.hasOnlyKnownSmts();
   }
 
-  /** Creates the state for parking events. Returns null unless the policy is {@code park}. */
+  /** Creates the state for parking events. Returns null unless the connector is configured with {@code on.violation=park}. */
   @Nullable Parking parking(Delivery delivery, Parking.Counters counters) {
     if (!parks) {
       return null;
@@ -97,14 +97,14 @@ final class RelaySource implements EventSource {
         admitted.add(record);
       }
     }
-    if (!parks) { // under park, Triage has already noted the formats to check the guard's rules
+    if (!parks) { // With on.violation=park, the class Triage has already noted the formats, because it needs them to check the rules of the SMT OutboxGuard.
       admitted.forEach(formats::note);
     }
     return admitted;
   }
 
   /**
-   * Detects that an SMT has sent an event to an unexpected topic. The outcome is not passed on, because the relay learns it from the {@code Receipt} that the send queue returns for each batch.
+   * Detects that an SMT has sent an event to an unexpected topic. This method does not tell the relay whether Kafka has acknowledged the record. The relay learns that from the {@code Receipt} that the task's send queue, the {@code SendGate}, returns for each batch.
    */
   @Override
   public void settled(

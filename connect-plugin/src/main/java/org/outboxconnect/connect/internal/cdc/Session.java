@@ -45,8 +45,7 @@ final class Session implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
   /**
-   * The pause between two batches of safety copies, which lets the task's thread use the
-   * connection.
+   * The pause between two batches of safety copies that are restored or deleted. It lets the task's thread use the database connection, which that thread shares with the background jobs.
    */
   private static final long SETTLE_PAUSE_MILLIS = 5;
 
@@ -64,8 +63,7 @@ final class Session implements AutoCloseable {
   private volatile boolean mayConfirm;
 
   /**
-   * Whether a lock has prevented the last check. The slot is not confirmed meanwhile, because the
-   * check might have found a reason to keep its WAL.
+   * Whether the last periodic check of the database was skipped because it could not get a lock. While this is true, no position is confirmed to the slot, because the check might have found a reason to keep the slot's WAL.
    */
   private volatile boolean isCheckSkipped;
 
@@ -94,9 +92,9 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // Make sure that nobody is reading the slot; this call throws if the slot is in use. Below, takeSpilled makes this session the only reader of the spilled changes, which would end another session that is still streaming.
+    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check has to come first: takeSpilled, below, makes this session the only reader of the spilled changes, and would thereby end another session that is still streaming.
     store.slot().idlePosition();
-    // First restore the events that the slot has skipped from their safety copies, because they precede all events that the slot still has.
+    // If the slot has skipped events, restore them from their safety copies before streaming, because they precede all events that the slot still has.
     while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
@@ -145,7 +143,7 @@ final class Session implements AutoCloseable {
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // Events were held after this offset. A session that began before the offset may have reordered them, so the offset is dropped and the slot repeats its events. Under exactly-once the offset is kept, because every session has begun at the stored offset, unless spilled changes were waiting while that offset was stored.
+      // More events have been held since this offset was created. When the slot repeats an event that is already held, that event moves to the end of outbox_held. A session that resumed before this offset may therefore have moved only some of an aggregate's events. To restore their order, drop the offset, so that the slot repeats all its events. Under exactly-once, every session has resumed at the stored offset, so the offset can be kept. The exception is an offset that was stored while spilled changes were waiting (isBesideSpill), which is dropped too.
       case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
@@ -177,7 +175,7 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Passes on the receipt for the last poll's records, which shows when Kafka has acknowledged them. Fallback rows, heartbeats, held events and spilled changes all wait for that acknowledgment. */
+  /** Passes on the receipt for the last poll's records, which shows when Kafka has acknowledged them. Only after that acknowledgment are fallback rows, held events and spilled changes deleted from the database, and heartbeats counted as delivered. */
   void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
       if (record instanceof Flag.FlaggedRecord flagged) {
@@ -216,7 +214,7 @@ final class Session implements AutoCloseable {
     store.probes().beginRound();
   }
 
-  /** Settles one batch, and returns whether another should follow. */
+  /** Restores or deletes one batch of safety copies, and returns whether another batch should follow. */
   private boolean settleCopies(Findings checked) throws SQLException {
     AtomicBoolean areCopiesLeft = new AtomicBoolean();
     return store.runUnlessLocked(
@@ -243,7 +241,7 @@ final class Session implements AutoCloseable {
     return holding == null ? Observation.Parking.FINAL : holding.parkingOf(record);
   }
 
-  /** Parks a record that has failed the task. Call it only before {@link #close}. */
+  /** Parks a record that has caused the task to fail. Call it only before {@link #close}. */
   void park(SourceRecord record, Culprit culprit) {
     try {
       requireNonNull(holding).park(record, culprit);
@@ -296,8 +294,7 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Polls the stream for up to two seconds, and returns whether it fails because the slot is
-   * undecodable. The slot can become inactive before the stream has reported why.
+   * Polls the stream for up to two seconds, and returns whether it fails because PostgreSQL cannot decode the slot's WAL. The slot can become inactive before the stream has reported why.
    */
   private boolean streamEndedUndecodable() {
     ChangeStream ended = stream.get();

@@ -11,17 +11,17 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /**
  * The list of records that a poll returns. Its iterator tracks how far Connect has got in the list. Connect transforms and sends
  * each record before it asks for the next one, and leaves a batch unfinished only when the task
- * fails. It does not tell the task about that failure, and does not call {@code poll} again.
+ * fails. Connect does not tell the task about that failure, and does not call {@code poll} again.
  */
 final class Batch extends AbstractList<SourceRecord> {
 
-  /** Learns on the task's thread how far Connect has got. It can throw to fail the task. */
+  /** A listener that is told, on the task's thread, how far Connect has got in the batch. Its methods can throw to fail the task. */
   interface Follower {
     void recordBegins(SourceRecord record);
 
     Next recordEnds(SourceRecord record);
 
-    /** The batch ends early, and Connect does not get its last records. */
+    /** Called when the batch ends early, with the number of records that Connect does not get. */
     void recordsAreLeft(int count);
 
     void batchEnds();
@@ -44,18 +44,18 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Notes that a record was refused. If the cause is an outage, the batch ends early. If it continued, each further send could block while waiting for metadata, and its record would overtake the refused one if the outage ended meanwhile.
+   * Notes that a record was refused. If the cause is an outage, that is, a problem that does not lie in the record itself, the batch ends early. If it continued, each further send could block while waiting for metadata, and its record would overtake the refused one if the outage ended meanwhile.
    */
   void refused(Refusal latest) {
     refusal = latest;
   }
 
-  /** Whether Connect has interrupted the batch. */
+  /** Whether Connect has interrupted the batch after a retriable error, and has taken the rest with {@link #subList}. */
   boolean isSplit() {
     return isSplit;
   }
 
-  /** The record that Connect has taken and not got past. */
+  /** The record that Connect has taken from the iterator but has not finished with, or null. */
   @Nullable SourceRecord unfinished() {
     return current;
   }

@@ -28,8 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries records on a {@link ChainCopy}, a second instance of the connector's SMTs and converters. Such a trial is called a probe, and runs in a thread that this class can abandon. It keeps that copy until
- * the task stops, because closing an SMT can close what all its instances share. Only a copy that
+ * Tries records on a {@link ChainCopy}, a second instance of the connector's SMTs and converters. Such a trial is called a probe, and runs in a thread that this class can abandon. This class keeps the copy until the task stops, because closing an SMT can close resources that all its instances share, including the instance that Connect uses. Only a copy that
  * hangs is replaced. Thread-safe.
  */
 final class ChainCopies implements ChainProbe {
@@ -43,8 +42,7 @@ final class ChainCopies implements ChainProbe {
   private static final long CLOSE_MILLIS = 1_000;
 
   /**
-   * The most threads that are created, which limits the replacements. A plugin that hangs keeps its
-   * thread.
+   * The maximum number of probe threads, which limits how often a hanging copy is replaced. Each replacement needs a new thread, because a plugin that hangs never releases its thread.
    */
   private static final int MAX_THREADS = 16;
 
@@ -64,7 +62,7 @@ final class ChainCopies implements ChainProbe {
   private final Executor background;
   private final boolean isEnabled;
 
-  /** Gives the probes their turns. It is fair, so that a diagnosis waits for only one probe. */
+  /** Lets only one probe run at a time. The lock is fair, so that a call of {@link #diagnose} waits for only one other probe. */
   private final Lock turn = new ReentrantLock(true);
 
   /** The probe threads. The last one is in use, and the others have hung. */
@@ -97,7 +95,7 @@ final class ChainCopies implements ChainProbe {
     }
     try {
       var result = new AtomicReference<>(Diagnosis.UNKNOWN);
-      SourceRecord unchanged = RecordCopies.of(record); // a probe that hangs outlives this call
+      SourceRecord unchanged = RecordCopies.of(record); // Give the probe a copy of the record, because a probe that hangs could still use the record after this call has returned.
       idleThread()
           .ifPresent(
               thread -> thread.runAndWait(copy -> tryOn(copy, unchanged, result::set), MAX_MILLIS));
@@ -126,8 +124,7 @@ final class ChainCopies implements ChainProbe {
   }
 
   /**
-   * Passes a record through a copy of the chain. A copy that does not start says nothing about the
-   * record, because a plugin may not allow a second instance.
+   * Passes a record through a copy of the chain. If the copy cannot be created and configured, the record is not blamed, because the cause may be a plugin that does not allow a second instance.
    *
    * @param soFar receives the diagnosis that applies if the attempt is abandoned at that point
    */

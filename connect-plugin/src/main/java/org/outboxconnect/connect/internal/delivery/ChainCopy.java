@@ -85,7 +85,7 @@ final class ChainCopy implements AutoCloseable {
     }
   }
 
-  @SuppressWarnings("unchecked") // as in Connect
+  @SuppressWarnings("unchecked") // Connect casts its SMTs and predicates in the same unchecked way.
   private void addSmt(Plugin smt) throws ReflectiveOperationException {
     var transformation = (Transformation<SourceRecord>) create(smt.setting("type", ""));
     transformation.configure(smt.settings());
@@ -150,8 +150,7 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates an instance of a plugin. The parent of a plugin's class loader finds the worker's other
-   * plugins, also by alias.
+   * Creates an instance of a plugin. This plugin's own class loader is enough for that, because its parent finds the worker's other plugins, by class name or by alias.
    */
   private Object create(String type) throws ReflectiveOperationException {
     Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);

@@ -19,7 +19,7 @@ public interface ChainProbe {
    */
   Diagnosis diagnose(SourceRecord record);
 
-  /** Completes with false if the record certainly fails. It does not block. */
+  /** Tries a record in the background, without blocking. The future completes with false if the record certainly fails, and with true if it may pass. */
   CompletableFuture<Boolean> mayPass(SourceRecord record);
 
   /** Closes the SMTs and converters that it has created. Call it when the task stops. */

@@ -7,9 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * What a task infers about its worker, because Connect's API does not say it. With {@link Batch}
- * and {@link ProducerLink}, it is the only code that depends on how Connect is implemented. It
- * decides nothing. Each inference, its reason and its test are in
+ * What a task infers about its worker, because Connect's API does not say it. This class, {@link Batch} and {@link ProducerLink} are the only code that depends on how Connect is implemented. This class only observes, and decides nothing. A record counts as <i>skipped</i> if an SMT or a converter has thrown an exception for it, and Connect has continued with the next record. Each inference, its reason and its test are in
  * docs/development/rationale.md#what-does-the-task-infer-about-connect. Any thread may use its
  * queries.
  */
@@ -81,8 +79,7 @@ final class ConnectWorker {
   }
 
   /**
-   * Checks whether Connect has skipped the current record, if that has not reached the producer. An
-   * exactly-once worker reports a skipped record too late.
+   * Called when Connect has finished with a record. If the record has not reached the producer, this method checks whether Connect has skipped it. The check cannot wait for {@code commitRecord}, because an exactly-once worker reports a skipped record too late.
    */
   void recordEnds() {
     if (link != null && !link.hasSentRecord()) {
@@ -106,8 +103,7 @@ final class ConnectWorker {
   }
 
   /**
-   * Whether an SMT or a converter has just thrown an exception that Connect tolerates. It reports
-   * such a record like one that a filter has dropped. Before 4.0, it always tolerates a {@code
+   * Whether an SMT or a converter has just thrown an exception that Connect tolerates. Connect reports such a record to the task in the same way as a record that a filter has dropped. Before version 4.0, Connect always tolerates a {@code
    * RetriableException}.
    */
   boolean isSkipping() {
@@ -115,7 +111,7 @@ final class ConnectWorker {
   }
 
   /** Whether an SMT has just dropped this record, without an exception. */
-  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean hasDropped(SourceRecord record) {
     return link != null
         && !link.hasSentRecord()
@@ -149,16 +145,14 @@ final class ConnectWorker {
   }
 
   /**
-   * Forgets the last batch. Connect has sent the rest of an interrupted batch by the time that it
-   * polls.
+   * Forgets the last batch. That is safe at the start of a poll, because Connect sends the rest of an interrupted batch before it polls again.
    */
   void forgetBatch() {
     batch = null;
   }
 
   /**
-   * Takes the cause for a record that {@code commitRecord} reports without metadata. On the task's
-   * thread, that record has not reached the broker. Without the interceptor, the producer's error is unknown. The refusal then counts as an outage only if it came from the broker and the record is too small to have been refused for its size.
+   * Returns the cause for a record that {@code commitRecord} reports without metadata. If that report comes on the task's thread, the record has not reached the broker. Without {@code OutboxInterceptor}, the producer's error is unknown. The refusal then counts as an outage, which would affect any record of the topic, only if it came from the broker and the record is too small to have been refused for its size.
    */
   Refusal takeRefusal(boolean isSmall) {
     Refusal refusal =

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a relay's records to Kafka. A task passes it Connect's four calls, {@link #poll}, {@link
- * #commitRecord}, {@link #commit} and {@link #stop}, and it calls the {@link EventSource} back. <p>A <i>suspect</i> is an event at which an earlier task has failed. To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link ChainProbe}.
+ * #commitRecord}, {@link #commit} and {@link #stop}, and it calls the {@link EventSource} back to get records and to report their outcomes. The records wait in the <i>gate</i>, the {@link SendGate}, until Connect may send them. A topic is <i>held</i> while all its events have to wait. <p>A <i>suspect</i> is an event at which an earlier task has failed. To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link ChainProbe}.
  */
 public final class Delivery {
 
@@ -79,7 +79,7 @@ public final class Delivery {
     this.supervisor =
         new Supervisor(
             connector, new Policy(resumes && worker.link != null, heartbeatTopic), outside);
-    // With this boundary, Connect reports outcomes only once per interval.
+    // With transaction.boundary=interval, Connect reports the outcomes of records only once per interval, so the gate cannot wait for individual outcomes.
     boolean tracksOutcomes = !has("transaction.boundary", "interval");
     History history = supervisor.history();
     this.gate =
@@ -128,7 +128,7 @@ public final class Delivery {
 
   private void apply(History history) {
     long recently = outside.ticker().epochMillis() - RECENT_MILLIS;
-    // A probed event is sent alone, so that no later event has passed it if it has to be parked.
+    // A probed event is sent alone, with no later event following it until its outcome is known. If it then has to be parked, no later event has overtaken it.
     gate.isolate(
         record -> isSuspect(record) || probed.contains(record),
         history.topicsWith(History.Fault.REFUSING, recently));
@@ -149,7 +149,7 @@ public final class Delivery {
   }
 
   /**
-   * Returns the watch over the task's topics. It is empty unless the producer has the interceptor.
+   * Returns the watch over the task's topics. It is empty unless the producer has {@code OutboxInterceptor}.
    */
   public Optional<TopicWatch> topics() {
     return worker.link == null ? Optional.empty() : Optional.of(topics);
@@ -166,7 +166,7 @@ public final class Delivery {
         && Policy.isPremature(inspector.nameOf(record), supervisor.history(), deliveries.passed());
   }
 
-  /** Completes with false if a parked event would certainly fail in an SMT or a converter again. */
+  /** Probes a parked event in the background. The future completes with false if the event would certainly fail in an SMT or a converter again. */
   public CompletableFuture<Boolean> probe(SourceRecord record) {
     if (!source.resends()) {
       probed.add(record);
@@ -190,7 +190,7 @@ public final class Delivery {
   }
 
   /**
-   * Whether a topic may be held, so that the task has to ask Kafka about it. If the connector has SMTs, they may change a record's topic. The task then asks only about topics that have stopped an earlier task, because only those are known to be final topics. <p>Without SMTs, the task asks about all topics once any topic has stopped an earlier task, because the history has room for only some topics. It also asks about all topics if it uses transactions, because no restart can take a record out of a transaction.
+   * Whether a topic may be held, so that the task has to ask Kafka about it. If the connector has SMTs, they may change a record's topic. The task then asks only about topics that have stopped an earlier task, because only those are known to be topics that records really go to after the SMTs. <p>Without SMTs, the task asks about all topics once any topic has stopped an earlier task, because the {@link History} that earlier tasks pass on has room for only some topics. It also asks about all topics if it uses Kafka transactions, because a stuck record cannot be taken out of its transaction again, not even by a restart.
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
@@ -202,11 +202,10 @@ public final class Delivery {
   }
 
   /**
-   * Whether to send outboxctl's test event. A topic that the producer cannot write to would hold up
-   * every other event, so without proof of that privilege the event is skipped and reported.
+   * Whether to send outboxctl's test event. A test event for a topic that the producer cannot write to would block every other event. So unless the producer is known to be allowed to write there, the event is skipped and reported as an error.
    */
   public boolean admitsTestEvent(SourceRecord record) throws InterruptedException {
-    // Without the interceptor, outboxctl has checked the broker itself.
+    // If the connector does not list OutboxInterceptor, the task cannot check the topic. The event is then admitted, because in that case outboxctl has checked the broker itself.
     if (worker.link == null
         ? !connector.hasOutboxInterceptor()
         : worker.link.topics().canWrite(inspector.topic(record))) {
@@ -217,14 +216,14 @@ public final class Delivery {
             .formatted(inspector.eventId(record), inspector.topic(record));
     LOG.warn(cause);
     reports().error(cause);
-    reports().write(); // outboxctl must see this before it sees the next heartbeat
+    reports().write(); // Write the error at once, because outboxctl must see it before it sees the next heartbeat.
     return false;
   }
 
   /** The records that Connect is to send next, which may be none. */
-  @SuppressWarnings("try") // the scope is only closed
+  @SuppressWarnings("try") // The resource is never referenced, because it only has to be closed.
   public List<SourceRecord> poll() throws InterruptedException {
-    WriterTrace.leave(); // an interrupted batch has not left the trace
+    WriterTrace.leave(); // If Connect has interrupted the last batch, the trace context of its last event is still current on this thread. End that context.
     try (Scope untraced = JavaAgent.untraced()) {
       return nextRecords();
     }
@@ -232,10 +231,9 @@ public final class Delivery {
 
   private List<SourceRecord> nextRecords() throws InterruptedException {
     worker.pollBegins();
-    // If an SMT drops all records of a transaction, Connect reports them only with the next one
-    // that contains a record, which may never come.
+    // Find the records that an SMT has dropped, so that this method can report them itself. If an SMT drops all records of a Kafka transaction, Connect reports them only with the next transaction that contains a record, which may never come.
     List<SourceRecord> dropped = gate.beginPoll();
-    // A task that is paused in a split batch commits before it has sent the rest.
+    // Do not do so if Connect has interrupted the last batch after a retriable error. If the task is paused at that point, Connect commits before it has sent the rest of the batch, so those records only appear to have been dropped.
     if (!worker.hasSplitBatch()) {
       dropped.forEach(record -> commitRecord(record, null));
     }
@@ -252,7 +250,7 @@ public final class Delivery {
     if (metadata != null) {
       acknowledged(record, metadata);
       sending.settle(record, metadata, null);
-    } else if (gate.isInFlight(record)) { // otherwise this is the late report of a dropped one
+    } else if (gate.isInFlight(record)) { // A record that is not in flight is ignored. An SMT has dropped it, and nextRecords has already reported that.
       sending.unsent(record);
     }
   }
@@ -284,8 +282,7 @@ public final class Delivery {
   }
 
   /**
-   * Finds out whether the task has failed, acts on that, and stops watching. The source must still
-   * be able to park an event.
+   * Finds out whether the task has failed, acts on that, and stops watching. Call it before closing the {@link EventSource}, which may still have to park an event.
    */
   public void stop() {
     TaskEnd end = new TaskEnd(connector, gate, inspector, topics, outside);
@@ -331,7 +328,7 @@ public final class Delivery {
     }
   }
 
-  /** Whether the task has asked for a successor, and expects nothing more from its producer. */
+  /** Whether the task has asked its connector to restart it, and expects nothing more from its producer. */
   public boolean hasGivenUp() {
     return supervisor.hasGivenUp();
   }

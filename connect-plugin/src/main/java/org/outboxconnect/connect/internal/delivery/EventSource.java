@@ -15,17 +15,17 @@ public interface EventSource {
   boolean fillGate() throws InterruptedException;
 
   /**
-   * Takes a record's outcome, before the gate can release a later one. Any thread may call it.
+   * Receives a record's outcome. It is called before the gate can release a later record, and on any thread.
    *
    * @param metadata null if the record has not reached Kafka
-   * @param refusal why it has not, if the relay {@link #resends}
+   * @param refusal why the record has not reached Kafka; given only if the relay {@link #resends}
    */
   void settled(SourceRecord record, @Nullable RecordMetadata metadata, @Nullable Refusal refusal);
 
   /** Whether the relay itself sends a record again that has not reached Kafka, as polling does. */
   boolean resends();
 
-  /** What parking would mean for the record's event. */
+  /** Returns what would follow if the record's event were parked: whether it is parked already, would be retried automatically, or would wait for an operator. */
   Parking parkingOf(SourceRecord record);
 
   /**

@@ -7,7 +7,7 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.postgresql.internal.Reports;
 import org.outboxconnect.relay.store.OutboxStore;
 
-/** How a task tells operators about errors, and its connector that it needs a restart. */
+/** Lets a task report errors to operators, and ask its connector for a restart. */
 public final class Feedback {
 
   private static final long LAST_REPORT_MILLIS = 1_000;
@@ -48,7 +48,7 @@ public final class Feedback {
     errors.accept(cause);
   }
 
-  /** Counts a publish error that the producer's metrics may also contain. */
+  /** Counts a refused record as a publish error. Refusals are also counted separately, because the producer's error metric may contain the same errors. */
   public void refusal(String cause) {
     refusals.incrementAndGet();
     error(cause);

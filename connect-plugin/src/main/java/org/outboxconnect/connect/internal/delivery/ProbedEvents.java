@@ -12,10 +12,10 @@ final class ProbedEvents {
 
   private final EventInspector inspector;
 
-  /** The hashes of their IDs. There is at most one for each event that was parked. */
+  /** The hashes of the probed events' IDs. There is at most one for each event that was parked. */
   private final Set<String> idHashes = ConcurrentHashMap.newKeySet();
 
-  /** Begins with the events that earlier tasks have diagnosed. */
+  /** Creates the set with the events that earlier tasks have already passed through the SMTs as a trial, to diagnose their failures. */
   ProbedEvents(History history, EventInspector inspector) {
     this.inspector = inspector;
     idHashes.addAll(history.diagnosed());

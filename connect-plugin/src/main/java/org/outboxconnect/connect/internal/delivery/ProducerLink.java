@@ -18,7 +18,7 @@ public final class ProducerLink implements AutoCloseable {
   private static final ThreadLocal<@Nullable Claim> OPEN_CLAIM = new ThreadLocal<>();
   private static final ThreadLocal<@Nullable Exception> LAST_ERROR = new ThreadLocal<>();
 
-  /** A task's claim on the next producer that is created on the thread of its constructor. */
+  /** Connects a task to the next producer that is created on the thread that ran the task's constructor. */
   static final class Claim {
     private volatile @Nullable ProducerLink link;
 
@@ -76,7 +76,7 @@ public final class ProducerLink implements AutoCloseable {
     return link;
   }
 
-  /** Takes the topic of a record, after all SMTs and before the producer waits for its metadata. */
+  /** Records the topic of a record. The interceptor calls this after all SMTs, and before the producer waits for the topic's metadata. */
   public void sending(String topic) {
     lastTopic = topic;
     hasSent = true;
@@ -96,7 +96,7 @@ public final class ProducerLink implements AutoCloseable {
     return lastTopic;
   }
 
-  /** Takes the error of a send, on the thread that runs the send's callback. */
+  /** Records the error of a send. The interceptor calls this on the thread that runs the send's callback. */
   public void failed(Exception error, @Nullable String topic) {
     Unexplained waiting = unexplained;
     if (waiting != null && waiting.thread.equals(Thread.currentThread())) {
@@ -114,7 +114,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Takes the error that {@code commitRecord} is about. On its own thread, the producer calls interceptors before the callback, so the error is already known. If {@code send} itself fails on the task's thread, the producer calls interceptors after the callback. The returned refusal is then unexplained until {@link #failed} supplies its error.
+   * Returns the refusal of the record that {@code commitRecord} is reporting as not sent. On its own thread, the producer calls interceptors before the callback that leads to {@code commitRecord}, so the error is already known. If {@code send} itself fails on the task's thread, the producer calls interceptors after the callback. The returned refusal is then unexplained until {@link #failed} supplies its error.
    */
   Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {
@@ -122,7 +122,7 @@ public final class ProducerLink implements AutoCloseable {
       refused = null;
       return Refusal.of(LAST_ERROR.get());
     }
-    Refusal refusal = new Refusal(false); // stays unexplained if an SMT dropped the record
+    Refusal refusal = new Refusal(false); // If an SMT has dropped the record, no error follows, and this refusal stays unexplained.
     unexplained = new Unexplained(Thread.currentThread(), refusal);
     return refusal;
   }
@@ -135,14 +135,13 @@ public final class ProducerLink implements AutoCloseable {
     unexplained = null;
   }
 
-  /** The error that Connect has not passed to {@code commitRecord}, because it fails the task. */
+  /** Returns the <i>unreported</i> error: a send error for which Connect has not called {@code commitRecord}, because Connect fails the task for that error instead. */
   Refusal fatal() {
     return Refusal.of(unreported);
   }
 
   /**
-   * Whether the unreported error is an outage. Unlike the errors of a producer that Connect has
-   * closed, an outage comes from Kafka.
+   * Whether the unreported error (see {@link #fatal}) is an outage, which would affect any record of the topic. Only an error from Kafka counts. That excludes the errors that a producer reports because Connect has closed it.
    */
   boolean hasFailedInOutage() {
     Exception error = unreported;
@@ -152,7 +151,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * The first refusal that fails the task. The other records of its batch have errors of their own.
+   * The first refusal that causes the task to fail. It is kept separately from the latest error, because the other records of its batch fail afterwards with errors of their own.
    */
   @Nullable Refused refused() {
     return refused;

@@ -5,7 +5,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows whether Kafka has acknowledged a batch of records. The {@link SendGate} returns a receipt for each batch that is added to it, and there is no other way to learn that Kafka has the records. A receipt also covers all earlier events, and a record that an SMT has dropped counts as
+ * Shows whether Kafka has acknowledged a batch of records. The {@link SendGate}, the task's send queue, returns a receipt for each batch that is added to it, and there is no other way to learn that Kafka has the records. A receipt also covers all earlier events, and a record that an SMT has dropped counts as
  * acknowledged. Thread-safe.
  */
 public final class Receipt {
@@ -26,7 +26,7 @@ public final class Receipt {
     this.batch = batch;
   }
 
-  /** Whether its own batch has no record. */
+  /** Whether the batch for which this receipt was issued has no record. */
   public boolean isEmpty() {
     return batch.isEmpty();
   }
@@ -36,28 +36,28 @@ public final class Receipt {
     return gate == null || gate.hasSettledEvents(end);
   }
 
-  /** Whether Kafka also has the heartbeats, without which Connect stores no later offset. */
+  /** Like {@link #isAcknowledged}, but Kafka must also have acknowledged the heartbeat records up to this batch. Connect stores no later offset while such a heartbeat is unacknowledged. */
   public boolean isAcknowledgedWithHeartbeats() {
     return gate == null || gate.hasSettled(end);
   }
 
-  /** Whether Kafka has the records of the batch. Earlier ones may be stalled elsewhere. */
+  /** Whether Kafka has the records of this batch. Unlike {@link #isAcknowledged}, it ignores earlier records, which may be stalled in other partitions. */
   public boolean isBatchAcknowledged() {
     return gate == null || gate.hasSettled(batch, end);
   }
 
-  /** Returns {@link #isAcknowledged}, after waiting for that. */
+  /** Waits up to the given time for {@link #isAcknowledged} to become true, and returns its value. */
   public boolean await(long maxMillis) throws InterruptedException {
     return gate == null || gate.await(this::isAcknowledged, maxMillis);
   }
 
-  /** Returns {@link #isBatchAcknowledged}, after waiting for that. */
+  /** Waits up to the given time for {@link #isBatchAcknowledged} to become true, and returns its value. */
   public boolean awaitBatch(long maxMillis) throws InterruptedException {
     return gate == null || gate.await(this::isBatchAcknowledged, maxMillis);
   }
 
   /** Returns a receipt that covers the records only up to and including the given one. If that record is not in the batch, it returns this receipt. */
-  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   public Receipt upTo(SourceRecord record) {
     for (int i = 0; i < batch.size(); i++) {
       if (batch.get(i) == record) {

@@ -51,8 +51,7 @@ final class RecordCopies {
   }
 
   /**
-   * Restores a key or a value in place. The relays' keys and values are structs, bytes or
-   * immutable.
+   * Restores a key or a value in place. Only structs and byte arrays need that, because all other keys and values that the relays create are immutable.
    */
   private static void restoreContent(@Nullable Object changed, @Nullable Object before) {
     if (changed instanceof Struct struct && before instanceof Struct original) {

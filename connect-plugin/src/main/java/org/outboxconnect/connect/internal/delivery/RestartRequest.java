@@ -13,20 +13,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param atMillis the time of the request. It makes each request a new configuration, which is what
  *     restarts a task
- * @param topics items that are separated by commas; see {@link HistoryText}
- * @param windows the most bytes in flight, by topic
+ * @param topics what earlier tasks have learned about their failures, as items that are separated by commas; {@link HistoryText} describes the format
+ * @param windows the window of each topic, which is the maximum number of bytes that may be sent but not yet acknowledged
  */
 record RestartRequest(Reason reason, long atMillis, String topics, Map<String, Long> windows) {
 
   static final String KEY = "task.restart.request";
   static final RestartRequest NONE = new RestartRequest(Reason.NEW_PRODUCER, 0, "", Map.of());
 
-  /** The length limit of the list of windows. A notification has at most 8,000 bytes. */
+  /** The length limit of the list of windows. The limit is needed because the request travels in a PostgreSQL notification, which has at most 8,000 bytes. */
   private static final int MAX_WINDOW_CHARACTERS = 3_500;
 
   /**
-   * The format of a request's text. It allows no dollar sign, which Connect would hand to a config
-   * provider.
+   * The format of a request's text. It allows no dollar sign, because the text becomes a task setting, in which Connect could take a dollar sign for a reference to a config provider.
    */
   private static final Pattern FORM =
       Pattern.compile(
@@ -38,8 +37,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
   /**
-   * Why a task asks for a restart. Tasks write only the first two reasons. The others are those of
-   * 0.6.0 and earlier.
+   * Why a task asks for a restart. Tasks write only the first two reasons. The other reasons are only read, from the requests of release 0.6.0 and earlier.
    */
   enum Reason {
     NEW_PRODUCER,
@@ -71,8 +69,7 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   }
 
   /**
-   * Whether the request is repeated until it is answered. That is false for the request of a task
-   * of 0.7.0, whose successor is unlikely to answer.
+   * Whether the request is repeated until it is answered. That is false for a request from a task of release 0.7.0. Its successor probably runs that release too, which does not send answers.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

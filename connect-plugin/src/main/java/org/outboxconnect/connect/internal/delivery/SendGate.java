@@ -24,9 +24,7 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  *
  * <p>The producer goes on sending after a refusal, and does not say which record was refused. A
  * record that its topic might refuse is therefore sent alone: no later record follows until its own
- * outcome is known. It waits for the earlier ones, except for stalled records that are unrelated to
- * it; see {@link Neighbours}. A topic can also have a window, which limits its bytes in flight and
- * with them the producer's batches. Records never change places, because Connect commits offsets in the order of sending. <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i> until it is <i>settled</i>, which means that its outcome is known.
+ * outcome is known. Such a record also waits for the outcomes of all earlier records, except for stalled records that are unrelated to it; see {@link Neighbours}. A topic can also have a <i>window</i>, which limits its unacknowledged bytes, and thereby the size of the producer's batches. Records never change places, because Connect commits offsets in the order of sending. <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i> until it is <i>settled</i>, which means that its outcome is known.
  *
  * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
  */
@@ -57,9 +55,8 @@ public final class SendGate {
 
   /**
    * @param windows the most bytes in flight, by topic
-   * @param quarantineTopics the topics whose acceptance of a record says nothing about its event's
-   *     own topic
-   * @param enabled false passes all records through
+   * @param quarantineTopics the topics to which invalid events are diverted. If such a topic accepts a record, that does not show which sizes the event's own topic accepts.
+   * @param enabled if false, the gate releases all records at once, without sending any alone or applying windows
    */
   SendGate(
       EventInspector inspector,
@@ -76,7 +73,7 @@ public final class SendGate {
     this.enabled = enabled;
   }
 
-  /** See {@link TopicLimits#assumeNothing}. */
+  /** Makes the gate stop assuming that a topic accepts a record just because the record is small. For details, see {@link TopicLimits#assumeNothing}. */
   synchronized void assumeNothing(TopicWatch facts) {
     limits.assumeNothing(facts);
   }
@@ -101,8 +98,7 @@ public final class SendGate {
   }
 
   /**
-   * Whether the given number of first records are all settled, so that none is waiting or in
-   * flight.
+   * Whether the first {@code records} records that were added to the gate are all settled, so that none of them is waiting or in flight.
    */
   synchronized boolean hasSettled(long records) {
     return hasReleased(records) && isNoneOfFirst(records, inFlight.oldest());
@@ -113,9 +109,9 @@ public final class SendGate {
     return hasReleased(records) && isNoneOfFirst(records, inFlight.oldestEvent());
   }
 
-  /** Whether none of a batch is waiting or in flight. It ends with this many added records. */
+  /** Whether no record of a batch is waiting or in flight. {@code end} is the number of records that had been added to the gate, up to and including that batch. */
   synchronized boolean hasSettled(List<SourceRecord> batch, long end) {
-    // The last record usually settles last, so this begins with it.
+    // The last record usually settles last, so checking from the end finds an unsettled record soonest.
     for (int i = batch.size() - 1; i >= 0; i--) {
       if (inFlight.get(batch.get(i)) != null) {
         return false;
@@ -148,7 +144,7 @@ public final class SendGate {
   /**
    * Begins the next poll.
    *
-   * @return the records that are still in flight although their transaction has ended
+   * @return the records that are still in flight although their Kafka transaction has ended, which normally means that an SMT has dropped them
    */
   synchronized List<SourceRecord> beginPoll() {
     polls++;
@@ -270,7 +266,7 @@ public final class SendGate {
     return inFlight.get(record) != null;
   }
 
-  /** Forgets what a topic has accepted, because its limit may have been lowered. */
+  /** Forgets which record sizes a topic has accepted, so that large records are sent alone again. Call it when the topic's size limit may have been lowered. */
   public synchronized void forgetAcceptedSize(String topic) {
     limits.forgetAccepted(topic);
   }
@@ -303,7 +299,7 @@ public final class SendGate {
     return enabled && entry != null && hasNoRelatedBefore(entry);
   }
 
-  /** Returns whether no record is in flight alone, after waiting for that. */
+  /** Waits up to the given time for the outcome of the record that is in flight alone. Returns true if no such record remains. */
   synchronized boolean awaitOutcome(long maxMillis) throws InterruptedException {
     return await(() -> alone == null, maxMillis);
   }
@@ -319,7 +315,7 @@ public final class SendGate {
     return oldest != null && oldest.poll == polls;
   }
 
-  /** Whether Connect may still owe the outcome of dropped records. */
+  /** Whether a Kafka transaction has ended since the last poll began. Records that are still in flight may then have been dropped by an SMT, without Connect having reported that yet. */
   synchronized boolean hasTransactionEnded() {
     return transactionEnded;
   }

@@ -18,11 +18,10 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Measures for how long the oldest record has been in the producer, and asks Kafka why. It counts a
- * long wait as a publish error, and decides nothing. Neither the pause that a quota imposes nor the
+ * Measures for how long the oldest record has been in the producer, and asks Kafka about the state of the topics to explain a long wait, which is called a <i>stall</i>. It counts a long wait as a publish error, but leaves it to its caller to decide what to do. Neither the pause that a quota imposes nor the
  * time that a record spends in the SMTs and converters is a stall. Only one thread at a time may use it.
  */
-@SuppressWarnings("ReferenceEquality") // a record that is sent again is equal
+@SuppressWarnings("ReferenceEquality") // Records are compared by identity, because a record that is sent again equals its earlier attempt, but begins a new wait.
 final class StallMeter {
 
   private static final int SLOW_SECONDS = 5;
@@ -97,7 +96,7 @@ final class StallMeter {
       return withoutStall();
     }
     inChain = new Wait();
-    // In a transaction, the oldest record waits until Connect has sent the rest of its poll.
+    // In a Kafka transaction, the oldest record has no outcome until Connect has sent the other records of the same poll. That wait is not a stall as long as Connect is moving through those records.
     boolean isPollAdvancing = current != unfinishedBefore && gate.isOldestOfLastPoll();
     if (waiting == null
         || waiting != oldestBefore
@@ -113,7 +112,7 @@ final class StallMeter {
     inProducer = new Wait();
     steady = new Wait();
     isSlow = false;
-    probe = probe == null || probe.isDone() ? null : probe; // its answer would be outdated
+    probe = probe == null || probe.isDone() ? null : probe; // Forget a finished test request to Kafka, because its answer would be outdated at the next stall.
     splitsBefore = worker.metrics.batchSplits();
     return Double.isNaN(splitsBefore)
         ? new Observation.MetricsMissing(healthy.seconds())
@@ -162,7 +161,7 @@ final class StallMeter {
     boolean hasAnswered = last != null && !last.isCompletedExceptionally();
     if (hasAnswered) {
       Set<String> names = new HashSet<>(inFlight);
-      names.addAll(faultsIn(before).keySet()); // a faulty topic may have no record in flight just now
+      names.addAll(faultsIn(before).keySet()); // Ask again about the topics that were faulty, even if they have no record in flight at the moment.
       if (blockedIn != null) {
         names.add(blockedIn);
       }

@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
  * Connect never retries a task that it could not create, for example because an SMT failed in
  * {@code configure}. This class has no I/O and no thread of its own. Thread-safe.
  *
- * <p>A task answers as soon as Connect starts it, so one that then fails has answered too. A task
- * of 0.7.0 cannot answer, so a silent task is restarted only while the database shows it as absent.
+ * <p>A task answers, with a {@link RestartAnswer}, as soon as Connect starts it. A task that fails afterwards has therefore answered too. A task of release 0.7.0 never answers, even if it is running. So a silent task, which is a task that has not answered, is restarted only while the database shows it as absent (see {@link Presence}).
  * Connect stops a paused connector, which ends the repetition.
  */
 public final class StandingRestart {
@@ -96,7 +95,7 @@ public final class StandingRestart {
   private volatile int taskCount = 1;
   private @Nullable Unanswered unanswered;
 
-  /** The time of day of the last restart, which also identifies it. */
+  /** The ID of the last restart, which is its time in epoch milliseconds. */
   private long id;
 
   /**
@@ -140,7 +139,7 @@ public final class StandingRestart {
   /**
    * Restarts the tasks, and passes them the last {@link RestartRequest}, which carries what earlier tasks have found.
    *
-   * @param stands whether to repeat that until they have answered
+   * @param stands whether to repeat the restart until all tasks have answered
    */
   public synchronized void restart(boolean stands) {
     advanceId();
@@ -187,7 +186,7 @@ public final class StandingRestart {
     return unanswered == null;
   }
 
-  /** Gives the tasks time to repeat the answers that the connector could not receive. */
+  /** Postpones the next repetition of a restart. Call it if the connector has been unable to receive messages, so that the tasks have time to repeat the answers that it has missed. */
   synchronized void listensAgain() {
     if (unanswered != null) {
       unanswered.postpone(0);

@@ -19,7 +19,7 @@ final class Supervisor {
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
 
-  /** A task that is still running this long after its request asks again. */
+  /** If a task is still running this long after it has requested a restart, it may request the restart again. */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   private record Request(long atNanos, boolean isAfterFault) {}
@@ -33,7 +33,7 @@ final class Supervisor {
   /**
    * Reads what the earlier tasks have found.
    *
-   * @throws ConnectException if the previous task was blocked by a topic that cannot be held
+   * @throws ConnectException if the previous task was blocked by a missing topic, and this task cannot hold that topic's events back in order to continue with the others
    */
   Supervisor(ConnectorModel connector, Policy policy, Surroundings outside) {
     this.policy = policy;
@@ -103,7 +103,7 @@ final class Supervisor {
                     .requestRestart(HistoryText.write(restart.history(), ticker.epochMillis())));
   }
 
-  /** Whether this task has given up on its producer. */
+  /** Whether this task has requested a restart because of a fault, and so expects no further acknowledgments from its producer. */
   boolean hasGivenUp() {
     Request pending = last;
     return pending != null && pending.isAfterFault;

@@ -9,7 +9,7 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
-/** Infers why a task is stopping, because Connect stops a failed task like any other. */
+/** Infers why a task is stopping, because Connect stops a failed task in the same way as a healthy task, without giving a reason. */
 record TaskEnd(
     ConnectorModel connector,
     SendGate gate,
@@ -18,7 +18,7 @@ record TaskEnd(
     Surroundings outside) {
 
   /**
-   * What has failed the task.
+   * What has caused the task to fail.
    *
    * @param record the record at which the task has failed; null if the observation is not about a record
    */
@@ -88,10 +88,10 @@ record TaskEnd(
 
   private Observation atRecord(
       SourceRecord record, Diagnosis diagnosis, Passed passed, EventSource source) {
-    // Connect also fails at a record whose topic it cannot describe or create.
+    // The failure need not come from an SMT or a converter: Connect also fails at a record whose topic it cannot describe or create. So if nothing points to the SMTs and converters, check the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // The topic is certain if there are no SMTs. It is also certain under CDC, because a task that parks fails if an SMT chooses another topic.
+      // Decide whether the restarted task can tell which events go to this topic. It can if there are no SMTs that could change the topic. It can also under CDC (a source that does not resend), because a CDC task that parks events fails if an SMT chooses another topic.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -122,7 +122,7 @@ record TaskEnd(
    *
    * @param isSlow whether a record has waited for several seconds
    */
-  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   Optional<String> describeFailure(boolean isSlow) {
     ConnectWorker worker = outside.worker();
     SourceRecord oldest = gate.oldest();
@@ -136,7 +136,7 @@ record TaskEnd(
                   inspector.describe(oldest),
                   gate.alone() != oldest ? ", which need not be the rejected one" : ""));
     } else if (oldest != null && (isOutage || isSlow)) {
-      // A worker that loses its group coordinator stops its tasks before a stall would count.
+      // Report even a short wait. A worker that loses its group coordinator stops its tasks before the wait has lasted long enough to be counted as a publish error.
       return Optional.of(
           "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
     } else if (unfinished != null && !worker.hasClosedProducer()) {

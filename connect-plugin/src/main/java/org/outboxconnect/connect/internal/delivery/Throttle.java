@@ -4,8 +4,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes the pause that a quota imposes after a request. It can last minutes, which is longer
- * than the producer's metrics remember it. Not thread-safe.
+ * Recognizes the pause that a Kafka quota imposes on the producer after a request. The pause can last minutes, which is longer than the producer's metrics show it, so this class remembers when it ends. Not thread-safe.
  */
 final class Throttle {
 
@@ -24,7 +23,7 @@ final class Throttle {
 
   /**
    * Whether a quota is pausing the producer now. Retries and split batches use up the quota too,
-   * but a pause after those is part of a stall.
+   * but a pause that they cause is not reported here. They mean that the producer is stuck, and the caller has to detect that.
    */
   boolean isPausing(long nowMillis) {
     double sent = producer.value("record-send-total") - producer.value("record-retry-total");

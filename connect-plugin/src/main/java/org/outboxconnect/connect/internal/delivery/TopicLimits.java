@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * What the {@link SendGate} knows about each topic: the records that the topic has accepted, and how much of its window, its limit on bytes in flight, is in use. The gate sends a record alone if the topic might refuse it. Not thread-safe.
+ * What the {@link SendGate} knows about each topic: the records that the topic has accepted, and how much of its window, its limit on bytes in flight, is in use. The gate is the task's send queue. If a topic might refuse a record, the gate sends that record alone: no later record follows until its outcome is known. Not thread-safe.
  *
  * <p>A broker refuses a single record for its size, for a missing key or for its timestamp.
  */
 final class TopicLimits {
 
-  /** Unless the task parks, every topic is assumed to accept a record of this size. */
+  /** Every topic is assumed to accept a record of this size, unless {@link #assumeNothing} has been called. */
   static final int SMALL = 1_024;
 
   /** The bytes that are allowed for the headers and framing that a record gets later. */
@@ -133,7 +133,7 @@ final class TopicLimits {
     return Math.abs(shape.ageMillis) > Math.max(RECENT_MILLIS, 2 * proven);
   }
 
-  /** Learns from a record that was sent alone. */
+  /** Notes that a topic has accepted a record that was sent alone, so that similar records need not be sent alone. */
   void accepted(Shape shape) {
     if (shape.topic == null) {
       return;

@@ -25,8 +25,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Partitions;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse. A topic is
- * described at its first event, and then by {@link #refresh}. Thread-safe.
+ * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse. It first asks about a topic at that topic's first event, and then at each {@link #refresh}. Thread-safe.
  */
 public final class TopicWatch implements ExistingTopics.Source {
 
@@ -45,8 +44,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Kafka's last answer.
    *
-   * @param access what the task concludes from that answer, the previous one and the history
-   * @param mostPartitions the highest number of partitions in any answer; 0 if it never existed
+   * @param access what the task concludes from that answer, the previous answer and the {@link History} of earlier tasks
+   * @param mostPartitions the highest number of partitions in any answer; 0 if the topic has not existed in any answer
    */
   private record Known(TopicFacts facts, TopicAccess access, long askedNanos, int mostPartitions) {
     boolean hasExisted() {
@@ -123,7 +122,7 @@ public final class TopicWatch implements ExistingTopics.Source {
     return returns.get();
   }
 
-  /** Distrusts the earlier answers, because an operator may have changed a topic. */
+  /** Marks the earlier answers as outdated, so that Kafka is asked again before a refusal is predicted. Call it when an operator may have changed a topic. */
   public void expire() {
     expiredNanos = ticker.nanos();
   }
@@ -191,7 +190,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Compares an age with the topic's limits.
+   * Whether a record's timestamp, given as its age, is further in the past or the future than the topic accepts.
    *
    * @param certainty 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may do so, given that the worker's and the broker's clocks can differ
    */
@@ -246,11 +245,11 @@ public final class TopicWatch implements ExistingTopics.Source {
     return new Known(TopicFacts.UNKNOWN, TopicAccess.UNKNOWN, expiredNanos, 0);
   }
 
-  /** Kafka's current answer, or its last one. */
+  /** Asks Kafka about a topic, and returns the answer. If Kafka is not answering, it returns the last known answer. */
   TopicFacts ask(String topic) {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
-      returns.incrementAndGet(); // the held topics have to be described again
+      returns.incrementAndGet(); // The cleared topics are not refreshed any more. Signal a change, so that the task checks its held events and thereby asks about their topics again.
     }
     known.putIfAbsent(topic, unknown());
     if (ticker.nanos() - silentUntilNanos >= 0) {
@@ -335,7 +334,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicAccess conclude(String topic, TopicFacts facts) {
     History.Note note = history.topics().get(topic);
     Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());
-    // Without the topic's settings, only a stall shows that so few replicas are not enough.
+    // If the topic's min.insync.replicas cannot be read, the only evidence of too few replicas is that a record got stuck in an earlier task. Count a partition as unavailable if it has no more in-sync replicas than at that time.
     if (note != null && note.provesTooFew(ticker.epochMillis())) {
       unavailable.addAll(facts.partitions().withAtMost(note.fewestInSync()));
     }

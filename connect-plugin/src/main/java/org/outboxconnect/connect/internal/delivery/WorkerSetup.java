@@ -25,13 +25,13 @@ public final class WorkerSetup {
   private final ProducerLink.Claim claim = ProducerLink.claimNext();
 
   /**
-   * The task's place in its worker.
+   * What the worker has given the task: its settings, its index and its context.
    *
    * @param index the task's index among the connector's tasks
    */
   public record Task(Map<String, String> settings, int index, SourceTaskContext context) {}
 
-  /** Starts the delivery, and prepares the calling thread as the task's. */
+  /** Starts the delivery. Call it on the task's thread, because it also sets the thread-local state that the SMTs and the converter use there. */
   public Delivery start(
       Task task, EventInspector inspector, EventSource source, Feedback feedback) {
     ConnectorModel connector = new ConnectorModel(task.settings);
@@ -61,7 +61,7 @@ public final class WorkerSetup {
   }
 
   private ConnectWorker observe(Task task) {
-    // If the worker has one ID for all producers, the metrics under it may be another task's.
+    // Read the metrics under the client ID that the connector's settings imply, not under the producer's actual ID. If the worker gives all producers one ID, the metrics under that ID may be another task's.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =
@@ -100,7 +100,7 @@ public final class WorkerSetup {
     final ExecutorService probes;
 
     Threads(String connector) {
-      // Each repeated job and the probe of Kafka can block during an outage.
+      // Use one thread for each of the three repeated jobs of Delivery, and one for probeKafka, because all of them can block during an outage.
       watchers =
           Executors.newScheduledThreadPool(4, Daemons.named("outbox-stall-watch-" + connector));
       probes = Executors.newSingleThreadExecutor(Daemons.named("outbox-probes-" + connector));

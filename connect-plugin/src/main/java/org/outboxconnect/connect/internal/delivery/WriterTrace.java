@@ -17,10 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes an event's trace context current on the task's thread while Connect sends its record.
  * OpenTelemetry's interceptor and agent replace {@code traceparent} with a child of the current
- * span, and would otherwise start a new trace.
+ * span. If no span were current, they would start a new trace, and the record would lose its link to the writer's trace.
  *
- * <p>The embedded relay restores the header afterwards instead. That is not done here, because it would need a {@code producer.override} setting.
- * Reflection is needed because the context belongs to the worker's copy of the API.
+ * <p>The alternative, which the embedded relay uses, is to restore the original header after OpenTelemetry has replaced it. That is not done here, because it would need a {@code producer.override} setting. This class calls OpenTelemetry by reflection, because the current context belongs to the worker's copy of the OpenTelemetry API, not to this plugin.
  */
 public final class WriterTrace {
 

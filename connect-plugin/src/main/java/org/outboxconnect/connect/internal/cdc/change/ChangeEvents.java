@@ -13,7 +13,7 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates change events in Debezium's format for fallback rows and for the direct reader. They contain only the fields that the SMTs read, which is enough for the SMTs to produce the same bytes as from Debezium's own events.
+ * Creates change events in Debezium's format for fallback rows and for the direct reader, which decodes the WAL without Debezium. They contain only the fields that the SMTs read, which is enough for the SMTs to produce the same bytes as from Debezium's own events.
  */
 public final class ChangeEvents {
 
@@ -117,8 +117,7 @@ public final class ChangeEvents {
   }
 
   /**
-   * Creates the change event of a row that was read from its table. The row has no position of its
-   * own, so it repeats the previous one.
+   * Creates the change event of a row that was read from its table. The row has no position in the slot's stream, so its record gets the position of the previous record as its offset.
    */
   public SourceRecord fallbackRow(Table table, @Nullable Object[] values, Position previous) {
     return row(
@@ -131,7 +130,7 @@ public final class ChangeEvents {
     return record(topicPrefix + ".message", change, streamed("", "", position), position);
   }
 
-  @SuppressWarnings("ReferenceEquality") // only this class has that schema
+  @SuppressWarnings("ReferenceEquality") // Only this class creates records with that schema instance.
   public static boolean isHeartbeat(SourceRecord record) {
     return record.valueSchema() == HEARTBEAT_VALUE;
   }

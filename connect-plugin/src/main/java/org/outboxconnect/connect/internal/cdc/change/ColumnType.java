@@ -17,7 +17,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** The column types that the connector converts itself, into the values that Debezium gives. */
+/** The column types whose values the connector can convert without Debezium. Each conversion produces the same value as Debezium would. */
 public enum ColumnType {
   TEXT,
   UUID,
@@ -61,8 +61,7 @@ public enum ColumnType {
   }
 
   /**
-   * The default that Debezium derives from an expression, without evaluating it: a placeholder for
-   * a function call, otherwise the first quoted text or the whole expression.
+   * Returns the default value that Debezium derives from a column's default expression, which it does not evaluate. For a function call, that value is a placeholder such as 0 or the empty string. For any other expression, it is the first quoted text, or the whole expression if nothing is quoted.
    */
   @Nullable Object defaultOf(String sql) {
     if (sql.startsWith("NULL::")) {
@@ -155,7 +154,7 @@ public enum ColumnType {
 
   /**
    * Converts PostgreSQL's text of a timestamp to ISO 8601. Infinity and years outside 1 to 9999
-   * stay as they are, and the guard rejects them.
+   * stay as they are, and the SMT {@code OutboxGuard} later rejects them.
    */
   private static String isoTime(String text) {
     int space = WHOLE_SECOND.indexOf('T');

@@ -17,7 +17,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Adds internal headers, called notes, to each record before the SMTs get it. They say whether the event is binary or a tombstone, what its CloudEvents source is, and when its timestamp expires. See {@link PayloadMarker}.
+ * Adds internal headers, called notes, to each record before the SMTs get it. They say whether the event is binary or a tombstone, what its CloudEvents source is, and when the timestamp that the application gave the record becomes too old to be used. See {@link PayloadMarker}.
  */
 public final class PayloadFormats {
 
@@ -54,7 +54,7 @@ public final class PayloadFormats {
     if (format == PayloadFormat.BYTES && headers != null && headers.contains(Envelope.SENT_AT)) {
       noteExpiry(record, headers);
     }
-    // The guard cannot see the settings of OutboxHeaders, but has to count what that SMT adds.
+    // Note the CloudEvents source for the SMT OutboxGuard. That SMT has to count the headers that the SMT OutboxHeaders adds, but cannot see the settings of OutboxHeaders.
     if (!cloudEventsSource.isEmpty() && ChangeInspector.field(record.value(), "source") != null) {
       record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
     }
@@ -83,8 +83,7 @@ public final class PayloadFormats {
   }
 
   /**
-   * Searches a message's bytes for the format marker. That is much cheaper than parsing the
-   * message, which the SMT does again.
+   * Searches a logical decoding message's bytes for the format marker, the header that identifies a binary payload or a tombstone. That is much cheaper than parsing the message here, and the SMT {@code OutboxMessage} has to parse it later anyway.
    */
   private static boolean mayHaveMarker(LogicalMessage message) {
     return new String(message.content(), StandardCharsets.ISO_8859_1)

@@ -11,13 +11,10 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
  * The position of a change in the stream, which is also its record's offset. The offset has
- * Debezium's format with a few more keys, so each reader can continue from another's offset. A
- * missing number reads as 0. Connect reads few offsets, so the map's entries are created only on
+ * Debezium's format with a few more keys, so Debezium and the direct reader, which decodes the WAL without Debezium, can each continue from the other's offset. A number that is missing from an offset is read as 0. Connect reads few offsets, so the map's entries are created only on
  * demand.
  *
- * <p>Changes of a transaction can share an LSN: the rows of a {@code COPY}, and the one message
- * that ends where they start. PostgreSQL may decode the message before or after them, so the two
- * kinds are counted separately.
+ * <p>Changes of a transaction can share an LSN: the rows that a {@code COPY} inserts, and at most one logical decoding message, whose WAL record ends where that of the rows starts. PostgreSQL may decode the message before or after the rows, so a position counts the rows and the message separately.
  */
 public final class Position extends AbstractMap<String, Object> {
 
@@ -53,7 +50,7 @@ public final class Position extends AbstractMap<String, Object> {
    */
   public record Transaction(long id, long commitMicros, long previousCommit) {}
 
-  /** What Debezium or Connect has supplied; empty for the direct reader. */
+  /** The offset that Debezium has supplied or that Connect has stored. It is empty for a change from the direct reader. */
   private final Map<String, ?> given;
 
   private final Transaction transaction;
@@ -154,7 +151,7 @@ public final class Position extends AbstractMap<String, Object> {
     return offset.get(key) instanceof Number number ? number.longValue() : 0;
   }
 
-  /** Where the change is in the WAL. Changes arrive in commit order, so this can decrease. */
+  /** Where the change is in the WAL. Changes arrive in commit order instead of WAL order, so a change can have a lower LSN than the previous change. */
   public long lsn() {
     return lsn;
   }
@@ -185,7 +182,7 @@ public final class Position extends AbstractMap<String, Object> {
       return lsn < later.lsn;
     } else if (MESSAGE.equals(type)) {
       return later
-          .hasMessage; // an offset from another release may not say, which costs a duplicate
+          .hasMessage; // An offset from another release may lack this flag. The message is then sent again as a duplicate.
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
     }
@@ -246,8 +243,7 @@ public final class Position extends AbstractMap<String, Object> {
 
   /**
    * Hashes the position without creating the map's entries, because Connect hashes every record
-   * under exactly-once. Equal positions have equal hashes, but an equal map of another class does
-   * not. The task's records contain no such map.
+   * under exactly-once. Equal positions have equal hashes. An equal map of another class has a different hash, which breaks the contract of {@code Map}. That is harmless, because the task's records contain no such map.
    */
   @Override
   public int hashCode() {

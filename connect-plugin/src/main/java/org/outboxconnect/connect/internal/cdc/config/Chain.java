@@ -9,7 +9,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
-/** The connector's SMTs, as far as delivery depends on them. */
+/** Inspects the connector's chain of SMTs, and finds the mistakes in it that would harm delivery. */
 public final class Chain {
 
   private static final String KEY = "transforms";
@@ -41,7 +41,7 @@ public final class Chain {
             && smts.get(0).setting("predicate", "").isEmpty());
   }
 
-  /** The source that OutboxHeaders will write; empty if it writes no CloudEvents headers. */
+  /** Returns the CloudEvents attribute {@code source} that the SMT {@code OutboxHeaders} will write. It is empty if that SMT writes no CloudEvents headers. */
   public String cloudEventsSource() {
     return smts.stream()
         .filter(smt -> smt.type().equals(HEADERS))

@@ -9,8 +9,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 
 /**
- * Finds the settings that the direct reader rejects, because its behaviour would otherwise silently
- * differ from Debezium's.
+ * Finds the settings that are rejected with the direct reader, which decodes the WAL without Debezium. That reader does not implement them, so accepting them would make it behave differently from Debezium without any warning.
  */
 public final class DirectSettings {
 
@@ -30,7 +29,7 @@ public final class DirectSettings {
           "(signal|notification|internal|snapshot|incremental|openlineage|post\\.processors|converters)(\\..*)?"
               + "|fast\\.path\\.enabled|poll\\.interval\\.ms|extended\\.headers\\.enabled");
 
-  /** The direct reader behaves as if these were false. */
+  /** The keys that are accepted only with the value false, because the direct reader always behaves as if they were false. */
   private static final Set<String> OFF =
       Set.of("extended.headers.enabled", "provide.transaction.metadata");
 
@@ -54,7 +53,7 @@ public final class DirectSettings {
         .toList();
   }
 
-  /** The columns that EventRouter puts into records, with the key that names each. */
+  /** Returns the columns that Debezium's SMT {@code EventRouter} puts into records. Each column is mapped to the configuration key that names it. */
   public static Map<String, String> routedColumns(CdcConfig config) {
     Map<String, String> columns = new LinkedHashMap<>();
     Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);

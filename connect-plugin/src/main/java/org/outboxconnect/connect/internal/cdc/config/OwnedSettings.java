@@ -12,7 +12,9 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 public final class OwnedSettings {
 
   /**
-   * @param accepted pattern of the values that are harmless; Debezium always gets {@code value}
+   * A setting whose value the connector chooses itself.
+   *
+   * @param accepted a pattern of the harmless values that a user may configure; Debezium gets {@code value} in any case
    */
   private record Owned(String key, String value, String accepted, String reason) {
     Owned(String key, String value, String reason) {
@@ -64,7 +66,7 @@ public final class OwnedSettings {
     }
   }
 
-  /** Whether the user's value has no effect. */
+  /** Whether the connector removes or replaces this key, so that the user's value has no effect. */
   static boolean overrides(String key) {
     return IGNORED.matcher(key).matches()
         || OWNED.stream().anyMatch(owned -> owned.key.equals(key));
@@ -74,18 +76,18 @@ public final class OwnedSettings {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));
     settings.remove("slot.stream.params");
-    settings.put("connector.class", CdcConfig.DEBEZIUM_CONNECTOR); // selects its service providers
+    settings.put("connector.class", CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
     settings.merge(
         MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
     // Turn Debezium's own heartbeats off. Their offsets name no transaction, and the class Slot needs the transaction to verify a stored offset.
     settings.put(CdcConfig.HEARTBEAT_INTERVAL, "0");
-    // Each reconnect has to repeat the checks, so the task retries and Debezium does not.
+    // Turn Debezium's retries off. The task reconnects instead, because each reconnect has to repeat the task's checks of the database.
     settings.put("slot.max.retries", "0");
     settings.put(CdcConfig.MAX_BACKOFF, "200");
   }
 
   /**
-   * Finds the harmful settings among the keys that belong to Connect, or whose names are patterns.
+   * Finds the harmful settings that the validators of {@link #addTo} do not cover: keys that belong to Connect, and families of keys such as {@code column.mask.*}.
    */
   public static List<Problem> problems(Map<String, String> settings) {
     List<Problem> problems = new ArrayList<>();

@@ -44,7 +44,7 @@ public record Problem(String key, String cause, String remedy) {
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
     Optional<String> remedy = Restrictions.remedy(failure);
     if (remedy.isPresent()) {
-      // The server's context repeats a whole function, which would bury the message.
+      // Remove the "Where:" part of the server's error. It repeats a whole SQL function, which would bury the message.
       String message = String.valueOf(failure.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
       return new Problem(
           CdcConfig.USER,
@@ -76,8 +76,7 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Explains a failed login of a connector that has Debezium's connection factory. That factory is
-   * acceptable as long as the connector's own connections can log in without it.
+   * Explains a failed login of a connector that sets {@code database.connection.factory.class}. Only Debezium's connections use that factory. The setting is therefore acceptable only as long as the connections that the connector opens itself can log in without the factory.
    */
   private static Problem ofConnectionFactory(String cause, CdcConfig config) {
     boolean hasPassword = !config.given().getOrDefault(CdcConfig.PASSWORD, "").isEmpty();
@@ -89,8 +88,7 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Attributes a connection failure to a factory's key, or else to the host. The driver reports a
-   * factory that it cannot load as a connection failure that contains the factory's name.
+   * Chooses the key on which a connection failure is reported. One of the {@code FACTORY_KEYS} is chosen if the error contains the class name that it configures, because that is how the driver reports a class that it cannot load. Any other failure is reported on the key of the host.
    */
   private static Problem ofConnection(String cause, CdcConfig config) {
     for (String key : FACTORY_KEYS) {

@@ -12,11 +12,11 @@ public enum HeldSince {
   NOTHING,
 
   /**
-   * More or other events were stored. When the slot repeats an event that is already held, that event moves to the end of the table. A {@code Session} that began before Connect had stored the offset may have moved only some of an aggregate's events in this way. The slot then has to repeat the rest, to restore their order.
+   * More events have been held since the offset was created, or different events may have got the same sequence numbers after a restore of the database. When the slot repeats an event that is already held, that event moves to the end of the table. A {@code Session} (one connection to the slot) that began before Connect had stored the offset may have moved only some of an aggregate's events in this way. The slot then has to repeat the rest, to restore their order.
    */
   APPENDED,
 
-  /** A restore has removed events that only the slot can repeat. */
+  /** Held events that the offset relies on are missing from the table, for example after a restore of the database. Only the slot can deliver those events again. */
   UNDONE;
 
   /**
@@ -28,7 +28,7 @@ public enum HeldSince {
     for (String installation : findings.activeInstallations()) {
       long last = store.takeHeld(installation, session).lastSequence();
       long needed = offset.lastHeld(installation);
-      // After a restore, which is reported as a gap, other events can get the same numbers.
+      // After a restore of the database, different events can get the same sequence numbers, so equal numbers prove nothing. A restore is reported as a possible gap, so any gap counts as a sign of one.
       boolean mayBeReused = needed > 0 && !findings.gaps().isEmpty();
       if (last < needed) {
         return UNDONE;

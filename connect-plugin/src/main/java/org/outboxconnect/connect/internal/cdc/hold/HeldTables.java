@@ -49,7 +49,7 @@ final class HeldTables {
 
   /**
    * Adds new installations, and starts a pass if an operator has acted or a topic has become
-   * available. Call it before each use, while no page is in flight.
+   * available. Call it before each use, but not while a page of held events waits for Kafka's acknowledgment.
    */
   void refresh(Findings findings) throws SQLException {
     installationOfOutbox = findings.installationOfOutbox();
@@ -110,7 +110,7 @@ final class HeldTables {
 
   /**
    * Finds which of these events an operator has discarded, and returns the results by event ID. Call it after {@link #heldAmong}, so that an event which
-   * an operator discards in between is found by one of the two.
+   * an operator discards in between is found by one of the two methods, either as held or as discarded.
    */
   Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)
       throws SQLException {

@@ -15,11 +15,9 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Sends the events of a {@link HeldTable} that can leave. A pass reads the table once, in order,
- * and starts only when something has changed, so events that wait cost nothing.
+ * Sends those events of a {@link HeldTable} that no longer have to wait. It works in passes. A <i>pass</i> reads the table once, in order, one page of rows at a time. It starts only when something has changed, so events that wait cost nothing.
  *
- * <p>One page is in flight at a time, and is deleted before anything else is read. An aggregate
- * with a row before the current page is therefore one that still has to wait.
+ * <p>Only one page at a time is <i>in flight</i>, that is, sent but not yet acknowledged by Kafka. The rows of its sent events are deleted before anything else is read. If an aggregate still has a row before the current page, that row could therefore not be sent, and the aggregate's later events have to wait too.
  */
 final class Release {
 
@@ -42,7 +40,7 @@ final class Release {
    */
   private Pass pass = Pass.READING;
 
-  /** The topics with an unavailable partition for which this pass has already stored that reason in the first waiting event. */
+  /** The topics for which this pass has already recorded that a partition is unavailable. That reason is stored in the row of the topic's first waiting event. */
   private final Set<String> explainedTopics = new HashSet<>();
 
   private boolean isFirstPass = true;
@@ -70,7 +68,7 @@ final class Release {
     return pass != Pass.NONE;
   }
 
-  /** The events of the next page that can be sent. It records why the others cannot. */
+  /** Returns the events of the next page that can be sent, and records in the table why the other events cannot be sent. */
   List<SourceRecord> nextPage(Position offset) throws SQLException {
     if (cursor == 0) {
       retries.reload();
@@ -113,8 +111,7 @@ final class Release {
   }
 
   /**
-   * Returns a parked event that has passed its probe, as a page of its own. Call it between two
-   * passes.
+   * Returns a parked event to retry automatically, as a page of its own. The event must first have passed its probe, a trial run on a copy of the SMTs. Call this method between two passes.
    */
   List<SourceRecord> nextRetry(Position offset) throws SQLException {
     inFlight = retries.next(offset).stream().toList();
@@ -122,7 +119,7 @@ final class Release {
     return inFlight.stream().map(Sent::record).toList();
   }
 
-  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean isRetrying(SourceRecord record) {
     return isRetry && inFlight.stream().anyMatch(sent -> sent.record == record);
   }
@@ -154,11 +151,11 @@ final class Release {
         }
         hold = again;
       } catch (RuntimeException e) {
-        hold = Decision.park(e); // the table or the settings may have changed since it was stored
+        hold = Decision.park(e); // A held event can fail here, because its outbox table or the connector's settings may have changed since the event was stored.
       }
       parking.report(id, topic, hold);
     }
-    // An event that was queued behind another has no reason yet, and the status needs one.
+    // An event that was only queued behind another event has no stored reason. If it waits for an unavailable partition, store that reason once per topic, because the outbox's status needs it to show the problem.
     boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
     if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
@@ -167,7 +164,7 @@ final class Release {
   }
 
   /**
-   * Whether the session's first pass leaves an event to a second pass, because the event has failed an earlier task. The events behind it go first. If they are delivered and this event fails again, the fault is known to lie in the event itself.
+   * Whether the session's first pass leaves an event to a second pass, because the event has caused an earlier task to fail. The later events of other aggregates are sent first. If they are delivered and this event fails again, the fault is known to lie in the event itself.
    */
   private boolean defers(Triage.Event event) {
     boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
@@ -176,9 +173,7 @@ final class Release {
   }
 
   /**
-   * Decides about a held event, and ignores the hold on its topic if its aggregate has a failed
-   * event. The slot can redeliver an event, which is then stored before the parked one that holds
-   * its topic. If it waited for that topic, neither could ever leave.
+   * Decides whether a held event can be sent. A parked event can make all events of its topic wait, but that is ignored here if this event's aggregate has a failed event. The exception prevents a deadlock. When the slot redelivers an event, it can be stored before the parked event of the same aggregate. The parked event then waits for the redelivered event. If the redelivered event also waited for the topic, neither could ever be sent.
    */
   private Decision decide(Triage.Event event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())
@@ -190,7 +185,7 @@ final class Release {
   void deletePage() throws SQLException {
     delete(inFlight);
     if (isRetry) {
-      table.forgetChanges(); // as after an operator's retry, a pass finds the events that follow
+      table.forgetChanges(); // Treat the automatic retry like an operator's retry. That starts a pass, which sends the events that waited behind the retried event.
     }
     endPassIfAtLastPage();
   }
@@ -225,7 +220,7 @@ final class Release {
   }
 
   /** Parks a record of the page in flight. Returns false if the record is not in that page. */
-  @SuppressWarnings("ReferenceEquality") // two records can be equal
+  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean park(SourceRecord record, Culprit culprit) throws SQLException {
     for (Sent sent : inFlight) {
       if (sent.record == record) {

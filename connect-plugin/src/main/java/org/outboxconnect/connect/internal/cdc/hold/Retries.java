@@ -14,7 +14,7 @@ import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Retries the events of one table that are parked for a failure in an SMT or a converter. It first probes each event, which means trying it on a copy of the SMTs and converters, and returns the events that pass. An event stays parked until Kafka has it, so its alert does not flap.
+ * Retries the events of one table that are parked for a failure in an SMT or a converter. It first probes each event, which means trying it on a copy of the SMTs and converters, and returns the events that pass. An event stays parked until Kafka has acknowledged it, so the alert for parked events does not clear and fire again at each retry.
  */
 final class Retries {
 
@@ -46,12 +46,12 @@ final class Retries {
     failed.forEach(event -> schedule.add(event.sequence(), event.reason(), event.attempts() - 1));
   }
 
-  /** Whether an event of the aggregate has failed a task, and may hold its topic. */
+  /** Whether the aggregate has an event that was parked because it caused a task to fail. Such an event can make all events of its topic wait. */
   boolean hasFailedEvent(long aggregate) {
     return aggregates.contains(aggregate);
   }
 
-  /** Starts the probes that are due, and takes an event that has passed its probe. */
+  /** Starts the probes that are due, and returns an event that has passed its probe, if there is such an event. */
   Optional<Release.Sent> next(Position offset) throws SQLException {
     schedule.collectProbes();
     for (long sequence : schedule.due(any -> true)) {
@@ -85,7 +85,7 @@ final class Retries {
           ? Optional.of(new Release.Sent(sequence, change, parking.triage.topicOf(event)))
           : Optional.empty();
     } catch (RuntimeException changedTableOrSettings) {
-      return Optional.empty(); // it stays parked, and an operator's retry reports the cause
+      return Optional.empty(); // The event stays parked. The cause is reported when an operator retries the event.
     }
   }
 }

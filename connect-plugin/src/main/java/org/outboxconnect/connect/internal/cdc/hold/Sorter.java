@@ -19,7 +19,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  * Divides a batch of records into those that can be sent and those that it stores as held. It omits
  * the events that an operator has discarded, which the slot can repeat after a restart.
  *
- * <p>The slot repeats a streamed event after a crash, which corrects its order in the table; see
+ * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it. If the task crashes then, that event can end up behind a later event of its aggregate in the table of held events. For streamed events this corrects itself, because the slot repeats the later event too, which moves it to the end of the table; see
  * {@link Holding}. The slot does not repeat a fallback row, so nothing could correct a wrong order that involves such a row. Therefore no event is stored while a fallback row may be in flight, and a fallback row is stored only when no record is in flight. The batch ends before an event that cannot be stored yet.
  */
 final class Sorter {
@@ -51,7 +51,7 @@ final class Sorter {
   }
 
   /**
-   * Stores the events that have to wait.
+   * Divides a batch into its parts, and stores the events that have to wait as held events.
    *
    * @param isAllAcknowledged whether no earlier record is in flight
    * @param isPassAhead whether the session (the current connection to the slot) is still catching up with what earlier sessions have read, and so has not begun to release held events
@@ -133,7 +133,7 @@ final class Sorter {
     }
   }
 
-  /** Parks an event from the stream or a fallback row, which has failed the task. */
+  /** Parks an event that has caused the task to fail. The event comes from the slot's stream or is a fallback row, so it is first added to the table of held events. */
   void park(Triage.Event event, Culprit culprit) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);
     HeldTable table = tables.tableFor(row);
@@ -141,7 +141,7 @@ final class Sorter {
   }
 
   private HeldStore.NewRow rowOf(Triage.Event event, Decision.Hold hold) {
-    // A fallback row has only the position of the record before it.
+    // Store no position for a fallback row, because the position in its record is only a copy of the previous record's position.
     Position position = event.isFallbackRow() ? Position.NONE : event.position();
     long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
     String topic = "";

@@ -32,13 +32,13 @@ import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
-/** Applies the rules of the SMT {@code OutboxGuard} already in the task, and decides whether an event can be sent now. */
+/** Decides whether an event can be sent now, or has to be parked or held. It checks the event's topic, and applies the validation rules of the SMT {@code OutboxGuard} inside the task, before the event reaches that SMT. */
 public final class Triage {
 
   /**
-   * An event, or a message that is meant to be one.
+   * An event, or a logical decoding message that is addressed to an outbox but is not a valid event.
    *
-   * @param record the record as the chain will get it
+   * @param record the record as the SMTs will get it
    * @param change the same record converted to an insert, if it is an event
    */
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
@@ -120,8 +120,7 @@ public final class Triage {
   }
 
   /**
-   * Adds the notes of {@link PayloadFormats} to a record. Call it once for each record, because the
-   * rules depend on those notes.
+   * Adds the internal headers of {@link PayloadFormats}, such as the payload's format, to a record. Call it once for each record, because the rules depend on those headers.
    */
   void note(SourceRecord record) {
     if (formats.isCarried(record)) {
@@ -172,7 +171,7 @@ public final class Triage {
     if (violation != null) {
       return Decision.park(violation);
     } else if (isTestEvent(event)) {
-      return Decision.SEND; // if its topic is unavailable, it is skipped and reported instead
+      return Decision.SEND; // A test event of outboxctl is never held for its topic. If the topic is unavailable, the task later skips the event and reports that.
     }
     return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {
       case DENIED ->

@@ -60,14 +60,14 @@ public final class DatabaseCheck {
   /**
    * Checks the database.
    *
-   * @throws SQLException also for a standby, which may be promoted at any moment
+   * @throws SQLException if a query fails, or if the server is a standby. A standby is reported as a failure that can be retried, because it may be promoted at any moment.
    */
   public static DatabaseCheck of(CdcConnection database, CdcConfig config) throws SQLException {
     String server = database.one(SERVER, row -> row.getString(1));
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
-      CdcConnection.tryReplication(config); // managed services grant replication through a role
+      CdcConnection.tryReplication(config); // The role lacks the attribute REPLICATION, but managed services grant replication through membership in a role. So try to connect.
     }
     DatabaseCheck findings = new DatabaseCheck();
     database.findInstallations();
@@ -109,7 +109,7 @@ public final class DatabaseCheck {
 
   /**
    * Returns the problem of a schema that is too old for parking. No event can be held there yet, so
-   * a task that finds this at its start applies {@code fail}.
+   * a task that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}.
    */
   public static Problem tooOldToPark(String policyKey) {
     return new Problem(
@@ -160,8 +160,7 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Finds the settings that conflict with the database's current state, such as an outdated file
-   * from Git that would undo a change. A task does not check these, so that it can always restart.
+   * Finds the settings that conflict with the database's current state, for example because someone deploys an outdated configuration file that would undo a later change. Only validation runs this check. A task does not run it, so that the task can always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

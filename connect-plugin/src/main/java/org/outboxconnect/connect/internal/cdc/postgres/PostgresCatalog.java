@@ -38,10 +38,7 @@ final class PostgresCatalog implements Catalog {
       """;
 
   /**
-   * Tests whether the transaction is still committing, and then whether the table is a copy of an
-   * outbox. It is a copy if nobody has listed it in the publication, no registry has it or its
-   * parent, and no write function was generated for its name. A detached partition still has its
-   * outbox's name.
+   * Tests whether the transaction is still committing, and then whether the table is a mere copy of an outbox, such as a backup or an archive. It is a copy if the publication includes it only through {@code FOR ALL TABLES} or its schema, no registry has it or its parent, and no write function was generated for its name. A partition's date suffix is ignored in that name, so that a detached partition of an outbox does not count as a copy.
    */
   private static final String COPY =
       """
@@ -122,9 +119,7 @@ final class PostgresCatalog implements Catalog {
   }
 
   /**
-   * Waits briefly until the transaction is visible, and then tests whether the table is a copy. The
-   * transaction's catalog changes become visible after it has been streamed, when a synchronous
-   * standby has confirmed it.
+   * Waits briefly until the transaction is visible, and then tests whether the table is a copy. The wait is needed because the slot can stream a transaction before other sessions see its catalog changes. Those changes become visible only when a synchronous standby has confirmed the commit.
    */
   @Override
   public boolean isCopy(String schema, String table, long transactionId)

@@ -31,7 +31,7 @@ record PostgresHeldStore(
   private static final int AGGREGATES_PER_QUERY = 20_000;
 
   /**
-   * @param outcome a state, {@code delivered} or {@code refused}
+   * @param outcome what happened to the held event: the lowercase name of its new {@link HeldState}, {@code delivered} if Kafka has acknowledged it, or {@code refused} if it has caused the task to fail
    */
   private record Outcome(long place, String outcome, String topic, @Nullable String reason) {}
 

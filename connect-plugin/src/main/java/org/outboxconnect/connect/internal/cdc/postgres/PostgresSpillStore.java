@@ -16,8 +16,7 @@ import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * Reads and deletes the spilled rows of {@code outbox_held}. Their sequence numbers are the
- * negative values of the column {@code place}.
+ * Reads and deletes the spilled rows of {@code outbox_held}. A spilled row has a negative value in the column {@code place}, and that value is its sequence number.
  */
 record PostgresSpillStore(CdcConnection database, String slot, String session, State state)
     implements SpillStore {
@@ -79,8 +78,7 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
   }
 
   /**
-   * Returns why the slot cannot be spilled, or an empty string. The direct reader's decoder reads
-   * spilled changes, and with some settings its records would differ from Debezium's.
+   * Returns why the slot cannot be spilled, or an empty string. Spilled changes are always decoded by the connector's own decoder, even if Debezium reads the slot. With some settings, that decoder's records would differ from Debezium's, so those settings prevent spilling.
    */
   private static String obstacleOf(CdcConfig config, CdcConnection database) throws SQLException {
     for (String key : List.of("converters", "post.processors")) {

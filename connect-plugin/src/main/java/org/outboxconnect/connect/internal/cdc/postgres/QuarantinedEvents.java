@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores an invalid event in the database if its record for the quarantine topic cannot hold all of it. {@code OutboxGuard} calls this class before it passes such a record on.
+ * Stores an invalid event in the database if its record for the quarantine topic cannot hold all of it. The SMT {@code OutboxGuard} calls this class before it passes such an incomplete record on.
  */
 public final class QuarantinedEvents {
 

@@ -15,8 +15,7 @@ import org.outboxconnect.contract.internal.Daemons;
  * connector is paused or Kafka is unavailable. A shutdown ends ordinary connections at once, but
  * then waits until each stream is either confirmed to its end or closed.
  *
- * <p>It also closes a stream that the server has given up after {@code wal_sender_timeout}. If the
- * network has dropped that connection silently, the reader takes it for an idle one.
+ * <p>It also closes a stream that the server has given up after {@code wal_sender_timeout}. The reader of the slot cannot always detect that itself: if the network has dropped the connection silently, the connection merely looks idle.
  *
  * <p>In all other cases the stream stays open, even while Connect does not poll. Closing it would make the slot inactive, and so subject to {@code
  * idle_replication_slot_timeout}.
@@ -43,7 +42,7 @@ final class ServerWatch implements AutoCloseable {
   /**
    * Starts watching.
    *
-   * @param hasConnected whether the reader is known to have taken the slot
+   * @param hasConnected whether the reader is known to have connected to the slot, after which an inactive slot counts as a failure
    */
   void start(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
     var unused =

@@ -48,8 +48,8 @@ final class ChangeFilter {
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
   /**
-   * @param untilMicros the latest commit time of a message to deliver
-   * @param knownAtLsn the answer holds for messages before this LSN
+   * @param untilMicros the latest commit time at which a logical decoding message with a given prefix is still delivered
+   * @param knownAtLsn {@code untilMicros} is up to date for the messages before this LSN, and may have to be read again for later messages
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
@@ -75,8 +75,7 @@ final class ChangeFilter {
   /**
    * Classifies a change.
    *
-   * @param outboxes the registered outboxes, whose rows must fail in the guard if they lack a
-   *     column
+   * @param outboxes the registered outboxes. Their rows always count as events, so that a row which lacks a column is rejected by the SMT {@code OutboxGuard} instead of being ignored.
    */
   Kind kindOf(SourceRecord record, Position position, Set<String> outboxes)
       throws SQLException, InterruptedException {
@@ -113,7 +112,7 @@ final class ChangeFilter {
   }
 
   /** The record that the chain gets for a change that {@link #kindOf} has just called an event. */
-  @SuppressWarnings("ReferenceEquality") // comparing schemas field by field is slow
+  @SuppressWarnings("ReferenceEquality") // Schemas are compared by identity, because equals compares them field by field, which is slow.
   SourceRecord event(SourceRecord change) {
     Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
     return envelope == change.valueSchema() ? change : ChangeEvents.withEnvelope(change, envelope);
@@ -123,7 +122,7 @@ final class ChangeFilter {
    * Returns the record that the chain gets for a logical decoding message. Returns null for a
    * message that is not this connector's to deliver.
    *
-   * @param walEnd an LSN after the record that the server had reached before this call
+   * @param walEnd an LSN that the server had already reached before this call, and that lies after the record
    */
   @Nullable SourceRecord unlessForeignMessage(SourceRecord record, Position position, long walEnd)
       throws SQLException {
@@ -154,7 +153,7 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // With OutboxMessage in the chain, the guard decides about a prefix that names no table.
+    // The time is negative only if the prefix names another relay's table. If the chain has the SMT OutboxMessage, deliver all other messages, whenever they committed. That includes a message whose prefix names no table, about which the SMT OutboxGuard then decides.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

@@ -44,7 +44,7 @@ public final class FallbackRows {
   private long queriedForTransaction;
   private List<String> queriedInstallations = List.of();
 
-  /** Every flag that matters to a change before this LSN is known. */
+  /** The last query has found all flags whose rows are due before any change below this LSN. */
   private long knownUntil;
 
   public FallbackRows(CdcStore store, Ticker ticker) {
@@ -77,7 +77,7 @@ public final class FallbackRows {
 
   /**
    * The moment of the last query for flags. After {@link #areDueBefore} has returned false for a
-   * change, it is later than that change.
+   * change, this moment is later than that change.
    */
   Moment queriedAt() {
     return queriedAt;
@@ -98,7 +98,7 @@ public final class FallbackRows {
     }
   }
 
-  /** Returns some of the due rows, or none while too many are in flight. */
+  /** Returns some of the due rows, or none while too many rows are in flight, that is, returned but not yet deleted. */
   List<SourceRecord> take(long beforeLsn, Position position)
       throws SQLException, InterruptedException {
     if (inFlight.size() >= MAX_IN_FLIGHT) {
@@ -117,7 +117,7 @@ public final class FallbackRows {
     Map<Flag, SourceRecord> rows = store.read(table, due, position);
     inFlight.addAll(rows.keySet());
     if (sent.size() > MAX_REMEMBERED) {
-      sent.clear(); // costs at most a duplicate
+      sent.clear(); // Forgetting a sent row is safe. At worst, the row is sent again when it arrives through the slot.
     }
     rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
     sentCommittedBefore = queriedAt.lsn();
@@ -161,7 +161,7 @@ public final class FallbackRows {
     return event;
   }
 
-  /** Deletes the rows that are acknowledged or held, and returns their number. */
+  /** Deletes the fallback rows that Kafka has acknowledged or that have been stored as held events, and returns their number. */
   public int deleteDelivered(SentFlags sentFlags) throws SQLException {
     List<Flag> flags = sentFlags.takeDeletable();
     if (!flags.isEmpty()) {

@@ -55,7 +55,7 @@ public final class Merge {
     this.probes = store.probes();
     this.origin = origin;
     this.delivered = delivered;
-    // This position has no session, so that it is never confirmed: it may belong to another server.
+    // Give the initial position an empty session ID, so that it is never confirmed to the slot. It comes from an earlier session, which may have read from another server.
     this.previous = delivered.from(new Position.Origin(origin.source(), "", 0));
   }
 
@@ -84,7 +84,7 @@ public final class Merge {
   }
 
   /**
-   * Passes the receipt to the stream once all changes of its last poll are processed. Call it when
+   * Passes the receipt, which shows when Kafka has acknowledged the records, to the stream. It does so only once all changes of the stream's last poll are processed. Call it when
    * every record that {@link #next} has returned is held, or covered by the receipt.
    */
   public void sent(Receipt receipt) {
@@ -100,7 +100,7 @@ public final class Merge {
 
   private boolean waitsForFallbackRows(SourceRecord change) throws SQLException {
     if (filter.isNew(change)) {
-      catalog.findInstallations(); // its outbox may have a registry of its own
+      catalog.findInstallations(); // An unknown table may be an outbox in a newly migrated schema, which has its own registry and fallback rows.
     }
     if (stream.isInherited()) {
       return false;

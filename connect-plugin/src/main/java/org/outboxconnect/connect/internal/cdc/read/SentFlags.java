@@ -28,8 +28,7 @@ public final class SentFlags {
   }
 
   /**
-   * Forgets the flags of held events. Call it when a session begins, because its server may be a
-   * restored one, without those events.
+   * Forgets the flags of held events. Call it when a session begins, because the new session may reach a database that was restored from a backup and lacks those held events. Their fallback rows must then not be deleted.
    */
   public void forgetHeld() {
     held.clear();

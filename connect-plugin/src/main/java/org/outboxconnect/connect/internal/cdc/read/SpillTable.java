@@ -22,9 +22,9 @@ public final class SpillTable {
   }
 
   /**
-   * Does what {@link Slot#resume} does, for the table and the slot together.
+   * Returns the position up to which changes have already been delivered and can be skipped. It does the same as {@link Slot#resume}, but considers the spilled changes as well as the slot.
    *
-   * @param sent the last position that this task has had acknowledged
+   * @param sent the position of the last record of this task that Kafka has acknowledged
    */
   public Position resume(Slot slot, CdcConfig config, Position stored, Position sent)
       throws SQLException, InterruptedException {
@@ -60,7 +60,7 @@ public final class SpillTable {
     return first.isPresent();
   }
 
-  /** Whether a change was spilled before the database moved to this cluster. */
+  /** Whether a change was spilled before the database moved to this PostgreSQL cluster. */
   boolean isInherited(SpillStore.Row row) {
     return row.sequence() <= store.state().inheritedUntil();
   }

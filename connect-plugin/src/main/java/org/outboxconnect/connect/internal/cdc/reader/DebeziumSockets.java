@@ -38,8 +38,7 @@ public final class DebeziumSockets implements AutoCloseable {
   DebeziumSockets() {}
 
   /**
-   * Changes Debezium's settings so that its sockets are collected. It does nothing if the driver
-   * could not load the factory.
+   * Changes Debezium's settings so that its sockets are collected. It does nothing if the JDBC driver has another class loader than this plugin, because the driver would then be unable to load {@link Factory}.
    */
   void track(Map<String, String> settings) {
     if (!FastPath.sharesClassLoader("org.postgresql.Driver")) {
@@ -75,7 +74,7 @@ public final class DebeziumSockets implements AutoCloseable {
     }
   }
 
-  /** Collects the sockets of the factory that the driver would otherwise use. */
+  /** A socket factory that records each socket that it creates. It delegates the creation to the factory that the driver would use without this class. */
   public static final class Factory extends SocketFactory {
     private final String owner;
     private final SocketFactory original;

@@ -29,8 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of Debezium's task. It is loaded by name, so that the jar works with the Debezium version
- * in its plugin folder, and loads without one.
+ * One run of Debezium's task. Debezium's classes are loaded by name, so that this plugin works with whichever Debezium version is in its plugin folder, and can be loaded even if Debezium is missing.
  */
 public final class DebeziumStream implements ChangeStream {
 
@@ -51,14 +50,13 @@ public final class DebeziumStream implements ChangeStream {
   private final Position.Origin origin;
 
   /**
-   * The source partition of all records. It equals Debezium's, but Debezium creates a new map for
-   * each record, which Connect would have to compare.
+   * The source partition of all records. It equals Debezium's source partition, and replaces it in each record. Debezium creates a new map for each record, and Connect would have to compare those maps by content.
    */
   private final Map<String, String> partition;
 
   private Position previous = Position.NONE;
 
-  /** What Debezium gets when it reads its offset, which it then confirms to the slot. */
+  /** The position to confirm to the slot. Debezium gets it in place of Connect's stored offset when it reads that offset, and then confirms it. */
   private volatile @Nullable Position confirmed;
 
   private DebeziumStream(
@@ -202,8 +200,7 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   /**
-   * Stops Debezium's task, and closes its sockets if that takes too long. Debezium waits for the
-   * server's answer, which never comes on a silently dropped connection.
+   * Stops Debezium's task, and closes its sockets if that takes too long. While it stops, Debezium waits for the server's answer, which never comes on a silently dropped connection.
    */
   @Override
   public void close() {

@@ -29,7 +29,7 @@ import org.postgresql.replication.PGReplicationStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The direct reader: it owns a replication connection, and decodes on the thread that polls. */
+/** The direct reader, which streams the slot without Debezium. It owns a replication connection, and decodes the messages on the thread that polls. */
 public final class DirectStream implements ChangeStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(DirectStream.class);
@@ -120,14 +120,13 @@ public final class DirectStream implements ChangeStream {
         .withSlotOption("proto_version", 1)
         .withSlotOption("publication_names", config.publication())
         .withSlotOption("messages", true)
-        .withStatusInterval(24, TimeUnit.HOURS) // it also becomes the socket's timeout
-        .withAutomaticFlush(false) // or the driver confirms what Kafka has not acknowledged
+        .withStatusInterval(24, TimeUnit.HOURS) // The interval is very long, because the driver also uses it as the socket's timeout. This class sends the status updates from its own timer.
+        .withAutomaticFlush(false) // With automatic flushing, the driver would confirm positions whose events Kafka has not acknowledged.
         .start();
   }
 
   /**
-   * Runs a call of the driver, and aborts the connection if it takes too long. A read that is stuck
-   * in a message holds the driver's lock, so it blocks these calls too.
+   * Runs a call of the driver, and aborts the connection if it takes too long. This also detects a read that is stuck in the middle of a message. Such a read holds the driver's lock, and so blocks the next status update, which runs through this method.
    */
   private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
@@ -166,7 +165,7 @@ public final class DirectStream implements ChangeStream {
         });
   }
 
-  /** Returns when the socket is empty after a record, the batch is full, or nothing arrives. */
+  /** Reads a batch of changes. The batch ends when it has a record and the socket has no more data, when it is full, or when nothing arrives within the idle time. */
   @Override
   public List<SourceRecord> poll() throws SQLException, InterruptedException {
     List<SourceRecord> batch = new ArrayList<>();
@@ -194,7 +193,7 @@ public final class DirectStream implements ChangeStream {
     ByteBuffer message = stream.readPending();
     SQLException failure = failedStatus;
     if (message == null && failure != null) {
-      throw failure; // with the user's socket factory, a closed connection looks like an idle one
+      throw failure; // Report the failed status update. If the user has configured a socket factory, a read cannot tell a closed connection from an idle connection.
     }
     return message == null && pace.pauseIfBusy() ? stream.readPending() : message;
   }
@@ -207,7 +206,7 @@ public final class DirectStream implements ChangeStream {
     sendStatus();
   }
 
-  /** Closes only the connection, because ending the stream would read the rest of a backlog. */
+  /** Closes the connection without first closing the driver's replication stream, because closing that stream would read the rest of a backlog. */
   @Override
   public void close() {
     timer.shutdownNow();

@@ -6,14 +6,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
 
-/** Decides how a reader of the replication connection waits. Not thread-safe. */
+/** Decides how a reader of the replication connection waits when the socket has no data. Normally the reader wakes up as soon as bytes arrive. During a backlog it first pauses briefly, so that more messages collect. Not thread-safe. */
 public final class SocketPace {
 
   private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The number of messages per window from which the reader counts as busy. From 20,000 messages
-   * per second on, waking up for each costs more than the message.
+   * The reader counts as busy if it gets at least this many messages per window of 10 ms. That is 20,000 messages per second, the rate at which waking up for each message costs more than processing the message.
    */
   private static final int BUSY_MESSAGES_PER_WINDOW = 200;
 
@@ -23,7 +22,7 @@ public final class SocketPace {
   private long messages;
   private boolean busy;
 
-  /** Starts without a backlog. */
+  /** Creates an instance that initially assumes that there is no backlog. */
   public SocketPace() {}
 
   /** Counts a message. Call it for each one. */
@@ -49,7 +48,7 @@ public final class SocketPace {
    * Waits until the socket has bytes to read. It waits outside the driver, whose lock stays free
    * for confirmations and keep-alives.
    *
-   * @return whether bytes have arrived before the deadline, in the time of {@link System#nanoTime}
+   * @return whether bytes have arrived before the deadline, which is a value of {@link System#nanoTime}
    */
   public static boolean awaitBytes(long deadline) throws SQLException, InterruptedException {
     long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());

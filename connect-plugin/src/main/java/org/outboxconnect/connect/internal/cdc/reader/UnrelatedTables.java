@@ -9,8 +9,7 @@ import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
 
 /**
- * The tables that Debezium must not load: it reads the definition of every table that passes its
- * filter, which is slow and fails on some. They are excluded by name, because an include list would
+ * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them. Debezium reads the definition of every table that passes its filter, which is slow and fails for some tables. They are excluded by name, because an include list would
  * miss an outbox that is added, renamed or dropped while its events are in the slot.
  */
 final class UnrelatedTables {

@@ -37,18 +37,17 @@ public final class Heartbeats {
 
   /** Notes an offset that Connect has stored, for a worker that reports no acknowledgments. */
   public void stored(Position offset) {
-    storedMicros.set(offset.commitMicros() - 1); // its own transaction may be incomplete
+    storedMicros.set(offset.commitMicros() - 1); // Use the time just before the commit, because the offset may cover only a part of its transaction.
   }
 
   /**
-   * Whether a heartbeat is due. One is due early when the relay has caught up, so that a restart
-   * adds less to the age of the acknowledged time.
+   * Whether a heartbeat is due. A heartbeat is due before the interval has ended if the acknowledged time has advanced by more than three intervals since the last heartbeat. That happens when the relay catches up after a restart, and the early heartbeat shows the progress in the status sooner.
    */
   public boolean isDue() {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
-    // The latest report counts instead of the greatest time, because a clock can be set back.
+    // Use the most recently noted time, even if an earlier one was greater, because the server's clock can be set back.
     long stored = storedMicros.getAndSet(0);
     acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0

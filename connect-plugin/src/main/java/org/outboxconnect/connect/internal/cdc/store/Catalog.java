@@ -26,8 +26,7 @@ public interface Catalog {
   boolean mayBeOutbox(String schema, String table, List<String> columns) throws SQLException;
 
   /**
-   * Whether a table that no registry lists is a backup or an archive, which is published only
-   * because all tables are.
+   * Whether a table that no registry lists is a backup or an archive, which is in the publication only because that publication includes all tables.
    *
    * @param transactionId the transaction that has inserted into the table
    */

@@ -16,17 +16,17 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Runs work whose calls wait at most 100 ms for a lock, because live events share the connection.
+   * Runs work whose calls wait at most 100 ms for a lock, because the queries that new events wait for use the same connection.
    *
    * @return false if a lock has ended the work early. The store is still usable then
    */
   boolean runUnlessLocked(PeriodicWork work) throws SQLException;
 
-  /** Checks server, slot and publication, and registers the relay. It throws at a problem. */
+  /** Checks server, slot and publication, and registers the relay. It throws if a check finds a problem. */
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which returns through the slot. It also records how far Kafka has acknowledged the stream. While that time is old, writers store safety copies.
+   * Writes a heartbeat row, which returns through the slot. It also records how far Kafka has acknowledged the stream. That progress is recorded as a commit time, and writers store safety copies while this time lies too far in the past.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
    *     acknowledged every record, or 0
@@ -35,14 +35,14 @@ public interface CdcStore extends AutoCloseable {
 
   /** What may remain to be done with the safety copies that writers have stored for the slot. */
   enum CopiesLeft {
-    /** The slot has lost their events, so they have to become fallback rows. */
+    /** The slot has lost the events of some copies, so those copies have to become fallback rows. */
     TO_RESTORE,
-    /** The slot has passed their events. */
+    /** The slot has advanced past the events of some copies, so those copies can be deleted. */
     TO_DELETE,
     NONE
   }
 
-  /** Restores one batch of safety copies, and deletes another. */
+  /** Restores one batch of the safety copies whose events the slot has lost, and deletes one batch of those that are not needed any more. Returns what remains to be done. */
   CopiesLeft settleCopies(Findings findings) throws SQLException;
 
   SlotStore slot();

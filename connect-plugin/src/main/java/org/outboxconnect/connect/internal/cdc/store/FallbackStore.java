@@ -23,7 +23,7 @@ public interface FallbackStore {
    */
   record Flags(List<Flag> flags, long completeUntil) {}
 
-  /** The stream has ended, or is not this server's. */
+  /** Thrown if the slot is inactive on this server. Either the replication stream has ended, or it is connected to a different server. */
   final class InactiveSlotException extends SQLException {
     private static final long serialVersionUID = 1;
 
@@ -36,11 +36,11 @@ public interface FallbackStore {
   Observation observe() throws SQLException;
 
   /**
-   * Returns the first flags. The {@code inFlight} flags whose rows are being sent are still in the table, so it reads up to that many flags plus one page.
+   * Returns the first flags. {@code inFlight} is the number of flags whose rows are being sent. Those flags are still in the table, so this method reads that many flags in addition to its usual number.
    */
   Flags flags(int inFlight) throws SQLException;
 
-  /** The first of these flags, at least one, whose rows fit into the heap together. */
+  /** Returns as many flags from the start of the list as have rows that fit into the heap together, but at least one flag. */
   default List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
     return flags.subList(0, Math.min(flags.size(), ROWS_OF_ANY_SIZE));
   }

@@ -9,18 +9,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The parked and held events that one installation (a schema in which the outbox migrations ran) has for the slot. Each event has a sequence number,
- * and the events of an aggregate leave in that order. An aggregate is known by its hash.
+ * and the events of an aggregate are sent in that order. An aggregate is identified by a hash of its type and ID.
  */
 public interface HeldStore {
 
   /**
    * A row of an outbox, with its values as strings.
    *
-   * @param types the names of {@code ColumnType}
+   * @param types the type of each column, as the name of a {@code ColumnType} constant
    */
   record Columns(List<String> names, List<String> types, List<@Nullable String> texts) {
 
-    /** Whether the row is an event. That is false for a malformed message. */
+    /** Whether the row is an event. That is false for a malformed logical decoding message, which is stored with only its prefix and content. */
     public boolean isEvent() {
       return names.contains("payload");
     }
@@ -65,7 +65,7 @@ public interface HeldStore {
       String table,
       @Nullable Columns columns) {}
 
-  /** A stored event that stays for another reason than before. */
+  /** The new reason for holding a stored event that still cannot be sent. */
   record Update(long sequence, String topic, HoldReason reason) {}
 
   /**
@@ -77,9 +77,9 @@ public interface HeldStore {
   record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
 
   /**
-   * An event that was parked after it had failed a task.
+   * An event that was parked because it had caused a task to fail.
    *
-   * @param attempts how often it has done that since an operator last retried it
+   * @param attempts how often the event has caused a task to fail since an operator last retried it
    */
   record Failed(long sequence, long aggregate, String reason, int attempts) {}
 
@@ -89,16 +89,15 @@ public interface HeldStore {
    */
   boolean canRetry();
 
-  /** Returns all events that were parked after they had failed a task. */
+  /** Returns all events that were parked because they had caused a task to fail. */
   List<Failed> failed() throws SQLException;
 
   /**
-   * A parked event with its columns, unless it is gone or an earlier one of its aggregate waits. It
-   * is also empty while the table is locked, which postpones an automatic retry.
+   * Returns a parked event with its columns. The result is empty if the event is gone, or if an earlier event of its aggregate is still waiting. It is also empty while the table is locked, which postpones an automatic retry.
    */
   Optional<Row> parked(long sequence) throws SQLException;
 
-  /** Passes on each aggregate that has rows. */
+  /** Calls the action with the hash of each aggregate that has held events. */
   void forEachAggregate(LongConsumer action) throws SQLException;
 
   /** Returns those of the given aggregates that have held events. */
@@ -112,37 +111,33 @@ public interface HeldStore {
    */
   record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
 
-    /** Whether it concerns the change with this ID at an LSN. A message has no table. */
+    /** Whether this discard applies to a change that has the same event ID, and the given LSN and table. The table is null for a logical decoding message. */
     public boolean covers(long changeLsn, @Nullable String table) {
       return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
     }
   }
 
-  /** The discards of these events. An older schema remembers none. */
+  /** Returns the discards of the events with these IDs. The result is empty if the outbox schema is too old to record discards. */
   List<Discard> discards(List<UUID> ids) throws SQLException;
 
   /**
-   * The sequence numbers in this inclusive range whose events have failed a task, and which an
-   * operator has released since. An older schema remembers none.
+   * The sequence numbers in this inclusive range whose events have caused a task to fail, and have since been released for a retry by an operator. The result is empty if the outbox schema is too old to record that.
    */
   List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
 
   /**
-   * Returns the operators' changes. The result is empty if the count is still the known one, or
-   * while the table is locked. With a negative count it waits for the lock, because the caller does
-   * not know yet which topics are held.
+   * Returns the operators' changes. The result is empty if their count still equals {@code knownCount}, or while the table is locked. A negative {@code knownCount} means that the caller does not know yet which topics are held. The caller cannot continue without that, so this method then waits for the lock.
    */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
   /**
    * Appends events in one durable transaction, and returns the sequence number of the first. An
-   * event that is already stored moves to the end instead. It keeps its number if it is a fallback
-   * row, or if the relay has stored a fallback row of its aggregate behind it before it last reconnected. A discarded
+   * event that is already stored moves to the end instead. There are two exceptions, in which that event keeps its sequence number: if the event is a fallback row, or if a fallback row of its aggregate was stored behind it before the relay last reconnected. A discarded
    * event is not stored again.
    */
   long append(List<NewRow> rows) throws SQLException;
 
-  /** The highest sequence number that was ever given out. Only a restore lowers it. */
+  /** The highest sequence number that was ever given out. Only a restore of the database lowers it. */
   long lastSequence() throws SQLException;
 
   /** The next rows after a sequence number. */
@@ -151,8 +146,7 @@ public interface HeldStore {
   void update(List<Update> updates) throws SQLException;
 
   /**
-   * Parks an event that has failed the task. The second such event of a topic also holds that
-   * topic.
+   * Parks an event that has caused the task to fail. The second such event of a topic also makes all other events of that topic wait.
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 

@@ -22,7 +22,7 @@ public interface Probes {
   /**
    * Ends the round once the stream has delivered a heartbeat that was written after the round's samples.
    *
-   * @throws RetriableException if a probe is lost; nothing more may be confirmed then
+   * @throws RetriableException if a probe has not arrived through the slot. The caller must then confirm no further position to the slot.
    */
   void endRoundIfDue(long startLsn) throws SQLException;
 }

@@ -7,7 +7,7 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 /** The replication slot, its standbys, and what the database records about it. */
 public interface SlotStore {
 
-  /** The confirmed LSN. It throws while the slot is in use, because then it can still change. */
+  /** Returns the slot's confirmed LSN. It throws while the slot is in use, because that LSN can then still change. */
   long idlePosition() throws SQLException;
 
   /**
@@ -40,7 +40,7 @@ public interface SlotStore {
   /** Returns the LSN up to which the WAL is flushed. All that has been committed is before it. */
   long flushedLsn() throws SQLException;
 
-  /** A standby that could take the slot over, and has not received the WAL up to an LSN. */
+  /** Returns a standby that could take the slot over after a failover, but has not received the WAL up to an LSN. The result is empty if there is no such standby. */
   Optional<String> standbyBehind(String installation, long lsn) throws SQLException;
 
   /** Waits a few seconds, and returns whether the standbys have all that is committed. */

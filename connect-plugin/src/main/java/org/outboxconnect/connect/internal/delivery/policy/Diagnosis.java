@@ -3,7 +3,7 @@ package org.outboxconnect.connect.internal.delivery.policy;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * What a copy of a connector's SMTs and converters shows about a failure in them.
+ * The result of trying a failed event again on a copy of the connector's SMTs and converters.
  *
  * @param cause only the exception's name, because its message can quote the event
  */

@@ -8,10 +8,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What the earlier tasks of a connector have found. Each restart that a task requests passes all of
- * it on, whatever its cause.
+ * What the earlier tasks of a connector have found. Whenever a task requests a restart, for whatever reason, it passes the whole history on to its <i>successor</i>, the task that replaces it.
  *
- * @param windows the most bytes in flight, by topic
+ * @param windows the maximum number of bytes that may be sent but not yet acknowledged, by topic
  * @param topics the latest fault of each topic that has had one
  * @param diagnosed the ID hashes of the undelivered events that were tried on a copy of the SMTs for a {@link Diagnosis}, the latest first
  * @param failures how many tasks in a row have failed without delivering or parking an event
@@ -30,9 +29,9 @@ public record History(
   /** The most diagnosed events that are kept, because the history has to fit a restart request. */
   private static final int MAX_DIAGNOSED = 50;
 
-  /** Why the previous task has asked for a successor, the task that replaces it after a restart. */
+  /** Why the previous task has asked for a restart. */
   public enum Origin {
-    /** No task has asked for one. */
+    /** No task has asked for a restart. */
     NONE,
     FAULT,
     /** The metrics of the previous task's producer had disappeared. */
@@ -44,12 +43,12 @@ public record History(
     /** Kafka was reachable and did not acknowledge a record, although it reported no fault. */
     STALLED,
     /**
-     * The topic was denied, or a partition was unavailable. The successor holds the affected events
+     * The producer was denied access to the topic, or a partition was unavailable. The successor holds the affected events
      * while that lasts.
      */
     UNWRITABLE,
     /**
-     * A partition was unavailable, and a record stalled that was expected to go to another one. The
+     * A partition was unavailable, and Kafka did not acknowledge a record that was predicted to go to a different, healthy partition. The prediction was therefore wrong. The
      * successor holds the whole topic while any partition is unavailable.
      */
     MISPREDICTED,
@@ -58,8 +57,7 @@ public record History(
     /** Nothing has created the topic, and its events cannot be held. The successor fails. */
     BLOCKING,
     /**
-     * The topic has refused one of several records in flight. The successor sends its records
-     * alone.
+     * The topic has refused one of several records in flight. The successor sends that topic's records one at a time, to find the refused record.
      */
     REFUSING
   }
@@ -67,7 +65,7 @@ public record History(
   /**
    * A topic's fault.
    *
-   * @param fewestInSync the number of in-sync replicas that a stall has shown to be too few, as reported by {@code TopicFacts.Partitions} at that time; 0 if no stall has shown that
+   * @param fewestInSync the number of in-sync replicas that a stall (a record that Kafka did not acknowledge) has shown to be too few, as reported by {@code TopicFacts.Partitions} at that time; 0 if no stall has shown that
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 

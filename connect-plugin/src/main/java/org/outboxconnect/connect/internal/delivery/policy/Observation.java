@@ -14,7 +14,7 @@ public sealed interface Observation {
   /** See {@link #NOTHING}. */
   record Nothing() implements Observation {}
 
-  /** No record has waited for this many seconds, but the producer has no metrics. */
+  /** The task has been healthy for this many seconds, with no record stuck, but the producer's metrics are missing. */
   record MetricsMissing(long seconds) implements Observation {}
 
   /**
@@ -46,7 +46,7 @@ public sealed interface Observation {
   /**
    * A topic of a {@link Stall}.
    *
-   * @param fewestInSync as in {@code TopicFacts.Partitions}
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that lack a replica, if the topic's settings do not show whether that number is enough; 0 if there is no such partition
    * @param hasExisted whether this task has seen the topic exist
    * @param hasLostPartitions whether this task has seen it with more partitions
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
@@ -74,14 +74,13 @@ public sealed interface Observation {
   /**
    * Connect has skipped an event of the polling relay after an exception.
    *
-   * @param inARow how many events of its topic it has skipped since one was delivered, or since the
-   *     topic was held
+   * @param inARow how many events of the same topic Connect has skipped since an event of that topic was last delivered, or since the topic was last held
    * @param othersPass whether an event was delivered since the previous skip
    */
   record Skipped(Diagnosis diagnosis, int inARow, boolean othersPass) implements Observation {}
 
   /**
-   * An SMT, a converter or the producer has failed the task at an event.
+   * An SMT, a converter or the producer has caused the task to fail at an event.
    *
    * @param isOldest whether every earlier event of its topic and its aggregate is acknowledged
    */
@@ -89,40 +88,40 @@ public sealed interface Observation {
       Event event, Diagnosis diagnosis, boolean isOldest, Passed passed, Parking parking)
       implements Observation {}
 
-  /** An SMT, a converter or the producer has failed the task at a heartbeat. */
+  /** An SMT, a converter or the producer has caused the task to fail at a heartbeat. */
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
   /** An SMT has dropped an event that had earlier been tried on a copy of the SMTs. */
   record DroppedAfterProbe(Event event) implements Observation {}
 
-  /** Kafka has refused a record for a reason in the record, which has failed the task. */
+  /** The task has failed because Kafka has refused a record for a property of that record, such as its size. */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 
   /**
-   * A topic that is denied or missing has failed the task.
+   * The task has failed because a topic does not exist, or because the producer may not write to it.
    *
    * @param isRecognizable false if an SMT may have chosen the topic, so that the restarted task cannot tell which events go to it
    */
   record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
       implements Observation {}
 
-  /** Any other error of Kafka has failed the task. */
+  /** The task has failed because of an error of Kafka that is neither a {@link RecordRefused} nor a {@link TopicRefused}. */
   record Outage() implements Observation {}
 
-  /** The best evidence that this task's SMTs and converters work. */
+  /** What has passed through this task's SMTs and converters so far. An event is the best evidence that they work, and a heartbeat is weaker evidence. */
   enum Passed {
     NOTHING,
     HEARTBEAT,
     EVENT
   }
 
-  /** What parking means for an event. */
+  /** What would follow if an event were parked. */
   enum Parking {
     /** The event is parked already, and this was an automatic retry. */
     REPEATED,
     /** The relay retries the event automatically. */
     TEMPORARY,
-    /** Only an operator retries the event, because the outbox schema is too old. */
+    /** Only an operator retries the event, because the outbox schema is too old for automatic retries. */
     FINAL
   }
 }

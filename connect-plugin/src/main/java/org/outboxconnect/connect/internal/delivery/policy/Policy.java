@@ -40,15 +40,14 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   private static final int OUTAGE_BACKOFF_SECONDS = 5;
 
   /**
-   * How long after a request a new task counts as its result. A restart takes up to 10 seconds, so
-   * a later one is the operator's.
+   * A task that starts within this time after a restart request counts as the result of that request. A restart takes up to 10 seconds, so a task that starts later must have been restarted by an operator.
    */
   private static final long RESTART_MILLIS = 20_000;
 
   private static final int HEALTHY_SECONDS = 10;
 
   /**
-   * The most events of a topic that may be skipped in a row before the topic is held. Without this limit, they could fill the polling relay's room for unsendable events.
+   * The most events of a topic that Connect may skip in a row, after an exception in an SMT or a converter, before the topic is held. Without this limit, they could reach the maximum number of unsendable events at which the polling relay stops reading new events.
    */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
@@ -94,8 +93,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Returns the missing topics for which a new task has to fail. Its predecessor was blocked, and
-   * so could not fail itself.
+   * Returns the missing topics for which a new task has to fail. The previous task could not fail for them, because its thread was blocked in a send.
    */
   public List<String> blockingTopics(History history, long nowMillis) {
     List<String> topics =
@@ -129,8 +127,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Delays a suspect shortly after the task's start. The polling relay has no heartbeat to wait
-   * for, so it gives other events some time to go first.
+   * Delays a suspect shortly after the task's start. Something else should be delivered first, to show that the SMTs and converters work. The polling relay has no heartbeats that could show this, so it gives other events some time to go first.
    */
   private static Verdict beforeSuspect(SuspectIsNext next, History history) {
     if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
@@ -154,8 +151,8 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Parks or retries an event that has failed the task. For a retry, the successor lets other
-   * events go first, and then sends the suspect alone. While nothing passes, the failure counts as
+   * Parks or retries an event that has caused the task to fail. For a retry, the successor lets other
+   * events go first, and then sends the suspect alone. As long as no other record is delivered either, the failure counts as
    * an outage, and the restarts back off.
    */
   private static Verdict afterFailure(FailedAtEvent failed, History history) {
@@ -179,15 +176,14 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Whether the relay would retry the parked event automatically. If the event is not at fault, a
-   * probe then finds the end of the outage, however long that is.
+   * Whether parking is harmless because the relay would retry the parked event automatically. Even if the cause is an outage rather than the event, the relay's probes then detect when that outage ends, however long it lasts.
    */
   private static boolean isParkingHarmless(FailedAtEvent failed) {
     return failed.parking() == Parking.REPEATED
         || (failed.parking() == Parking.TEMPORARY && failed.diagnosis().canBeProbed());
   }
 
-  /** Whether the event is at fault: it has failed twice, although something else passes. */
+  /** Whether the event is at fault: it has failed twice, although another event or a heartbeat has been delivered. */
   private static boolean isAtFault(FailedAtEvent failed, Suspects suspects) {
     return suspects.contains(failed.event())
         && switch (failed.passed()) {
@@ -225,7 +221,7 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
               : "The task has failed, because its producer may not write to topic [%s]. Grant it Write and Describe."
                   .formatted(topic));
     } else if (isMissing && refused.hasExisted()) {
-      return afterBackoff(Action.RETRY, history, ""); // Connect creates a topic once per task
+      return afterBackoff(Action.RETRY, history, ""); // The topic was deleted. Connect creates a topic only once per task, so a new task can create it again.
     }
     Note note = new Note(isMissing ? Fault.MISSING : Fault.UNWRITABLE, nowMillis, 0);
     return afterBackoff(Action.HOLD_TOPIC, history.withNote(List.of(topic), note), "");

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The events at which an SMT, a converter or the producer has failed earlier tasks. A second such event of the same topic makes the whole topic a suspect, so the number of restarts does not depend on the number
+ * The <i>suspects</i>: the events at which earlier tasks have failed in an SMT, a converter or the producer. A second such event of the same topic makes the whole topic a suspect, so the number of restarts does not depend on the number
  * of events.
  *
  * @param byTopic maps the hash of a topic to the hash of its suspect's ID, or to {@code all} if the whole topic is a suspect
@@ -23,7 +23,7 @@ public record Suspects(Map<String, String> byTopic) {
       return Integer.toHexString(topic.hashCode());
     }
 
-    /** What the history keeps of the ID. */
+    /** Returns the hash of the event's ID, which the {@link History} keeps instead of the ID itself. */
     public String idHash() {
       return Integer.toHexString(id.hashCode());
     }

@@ -1,6 +1,6 @@
 /**
  * Decides what follows a failure. {@link org.outboxconnect.connect.internal.delivery.policy.Policy}
- * turns an observation and the history into a verdict. Everything here is immutable, does no I/O
+ * takes what a task has observed and what earlier tasks have found, and decides whether to retry, hold a topic, park an event or restart. Everything here is immutable, does no I/O
  * and reads no clock.
  */
 @NullMarked

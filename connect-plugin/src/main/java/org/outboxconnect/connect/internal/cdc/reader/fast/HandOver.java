@@ -12,8 +12,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Debezium's queue, as one batch that the task takes whole. The batch is due when the socket is
- * empty, when it is full, or when the task has waited a few milliseconds for either. Thread-safe.
+ * Replaces the queue between Debezium's streaming thread and Connect's task. It collects the records in one batch, which the task takes whole. The batch is <i>due</i>, that is, ready to be taken, when the replication socket has no more data, when the batch is full, or when the task has waited a few milliseconds for either. Thread-safe.
  */
 final class HandOver implements QueueProvider<DataChangeEvent> {
 
@@ -83,8 +82,8 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
     notifyAll();
   }
 
-  /** Returns whether the batch has room, after waiting for that. */
-  @SuppressWarnings("WaitNotInLoop") // the caller repeats it
+  /** Waits up to the given time while the batch is full, and returns whether it then has room. */
+  @SuppressWarnings("WaitNotInLoop") // No loop is needed, because the caller calls this method again.
   boolean awaitRoom(int maxMillis) throws InterruptedException {
     if (full) {
       synchronized (this) {
@@ -116,7 +115,7 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Removes the first record. Debezium's own poll calls this only between a failure and its report.
+   * Removes the first record. The task normally uses {@link #take} instead. Debezium's own poll calls this method only after its streaming thread has failed, until it has reported that failure.
    */
   @Override
   public synchronized @Nullable DataChangeEvent poll() {

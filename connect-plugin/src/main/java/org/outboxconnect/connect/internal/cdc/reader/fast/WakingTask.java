@@ -17,7 +17,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** Debezium's task, woken by events instead of timers. */
+/** A variant of Debezium's task that wakes up as soon as changes arrive, instead of sleeping for fixed intervals. */
 public final class WakingTask extends PostgresConnectorTask {
 
   private final HandOver handOver;
@@ -36,8 +36,7 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Registers the {@link HandOver} as Debezium's queue. It does not use a service manifest, which every
-   * Debezium connector of the folder would load.
+   * Registers the {@link HandOver} as Debezium's queue. It registers the queue here instead of in a file in {@code META-INF/services}, because every Debezium connector in the plugin folder would load such a file.
    */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
@@ -75,7 +74,7 @@ public final class WakingTask extends PostgresConnectorTask {
   @Override
   public List<SourceRecord> doPoll() throws InterruptedException {
     boolean hasFailed = getErrorHandler().map(ErrorHandler::getProducerThrowable).isPresent();
-    return hasFailed ? super.doPoll() : handOver.take(idleMillis); // super throws the failure
+    return hasFailed ? super.doPoll() : handOver.take(idleMillis); // After a failure, Debezium's own doPoll is called, because it throws that failure.
   }
 
   /**
