@@ -10,7 +10,7 @@ public enum DeadLetterReason {
   PROCESS_ENDED,
 
   /**
-   * The record has no valid ID, its key is not text, or its payload cannot be read. It was not
+   * The record has no valid ID, or its payload cannot be read. It was not
    * retried.
    */
   UNREADABLE,

@@ -3,8 +3,7 @@ package org.outboxconnect.client.consumer;
 import java.sql.Connection;
 
 /**
- * Applies one message. Called by one thread of the consumer at a time, so it needs no locks of its
- * own; two instances of a consumer handle different partitions at the same time.
+ * Applies one message. By default, one thread of the consumer calls it at a time, so it needs no locks of its own. With parallel keys, several threads call it at once, and it must be thread-safe. Two instances of a consumer handle different partitions at the same time.
  */
 @FunctionalInterface
 public interface MessageHandler {
