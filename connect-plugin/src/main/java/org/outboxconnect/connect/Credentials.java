@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The database user, its password and the password of the TLS key, exactly as configured. They are read from the original settings, because {@code ConfigDef} trims the values that it parses. */
+/**
+ * The database user, its password and the password of the TLS key, exactly as configured. They are
+ * read from the original settings, because {@code ConfigDef} trims the values that it parses.
+ */
 final class Credentials {
 
   /** Opens a connection. */
@@ -36,7 +39,10 @@ final class Credentials {
         Objects.toString(settings.originals().get(DatabaseSettings.SSL_PASSWORD_CONFIG), null));
   }
 
-  /** Retries a rejected login with trimmed values, because a secret often comes from a file that ends in a newline. */
+  /**
+   * Retries a rejected login with trimmed values, because a secret often comes from a file that
+   * ends in a newline.
+   */
   Connection connect(Login login) throws SQLException {
     try {
       return login.with(this);
@@ -44,7 +50,9 @@ final class Credentials {
       Credentials trimmed = new Credentials(trim(user), trim(password), trim(keyPassword));
       boolean loginDiffers =
           !Objects.equals(user, trimmed.user) || !Objects.equals(password, trimmed.password);
-      // A trimmed user or password is tried only after a rejected login (SQLSTATE class 28). A trimmed key password is tried after any error, because a TLS key that cannot be decrypted has no SQLSTATE of its own.
+      // A trimmed user or password is tried only after a rejected login (SQLSTATE class 28). A
+      // trimmed key password is tried after any error, because a TLS key that cannot be decrypted
+      // has no SQLSTATE of its own.
       if (!(loginDiffers && String.valueOf(e.getSQLState()).startsWith("28"))
           && Objects.equals(keyPassword, trimmed.keyPassword)) {
         throw e;

@@ -37,7 +37,9 @@ final class DatabaseSettings implements Endpoint {
   static final String DRIVER_PREFIX = "driver.";
 
   /**
-   * Matches the {@code driver.*} keys that are passed to the JDBC driver. It excludes the driver properties that are set through one of the {@code database.*} keys above, and those that the relay sets itself because it depends on their values.
+   * Matches the {@code driver.*} keys that are passed to the JDBC driver. It excludes the driver
+   * properties that are set through one of the {@code database.*} keys above, and those that the
+   * relay sets itself because it depends on their values.
    */
   static final Pattern OF_DRIVER =
       Pattern.compile(

@@ -17,7 +17,10 @@ import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 
-/** The Connect record of a polled event. It carries a receipt, through which the task tells the polling loop ({@code Engine}) whether Kafka has acknowledged or refused the event. */
+/**
+ * The Connect record of a polled event. It carries a receipt, through which the task tells the
+ * polling loop ({@code Engine}) whether Kafka has acknowledged or refused the event.
+ */
 final class EventRecord extends SourceRecord {
 
   static final EventInspector INSPECTOR =
@@ -39,7 +42,8 @@ final class EventRecord extends SourceRecord {
         }
 
         /**
-         * Predicts the partition only if the key is the aggregate ID, because the polling loop uses the aggregate ID to find the events that have to wait for an unavailable partition.
+         * Predicts the partition only if the key is the aggregate ID, because the polling loop uses
+         * the aggregate ID to find the events that have to wait for an unavailable partition.
          */
         @Override
         public OptionalInt partition(SourceRecord record, int partitions) {
@@ -77,7 +81,12 @@ final class EventRecord extends SourceRecord {
   EventRecord(Message message, String table) {
     super(
         Map.of("table", table),
-        Map.of("position", message.receipt().event().position()), // This offset is only informational. The relay never resumes from it.
+        Map.of(
+            "position",
+            message
+                .receipt()
+                .event()
+                .position()), // This offset is only informational. The relay never resumes from it.
         message.topic(),
         message.partition(),
         message.original() == null ? Schema.STRING_SCHEMA : Schema.OPTIONAL_BYTES_SCHEMA,

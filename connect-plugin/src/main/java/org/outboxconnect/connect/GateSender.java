@@ -18,7 +18,10 @@ import org.outboxconnect.relay.internal.engine.Sender;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.store.Event;
 
-/** Converts the messages of the polling loop ({@code Engine}) to records, and adds them to the task's {@code SendGate}. That gate is the queue from which the task returns records to Connect. */
+/**
+ * Converts the messages of the polling loop ({@code Engine}) to records, and adds them to the
+ * task's {@code SendGate}. That gate is the queue from which the task returns records to Connect.
+ */
 record GateSender(Delivery delivery, String table, boolean carriesBytes) implements Sender {
 
   @Override
@@ -33,7 +36,9 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // Look up each topic only once, and reuse an aggregate's first refusal for its later messages. If each message had its own lookup, a topic could become available in the middle of the list, and a message could then overtake an earlier message that was refused.
+    // Look up each topic only once, and reuse an aggregate's first refusal for its later messages.
+    // If each message had its own lookup, a topic could become available in the middle of the list,
+    // and a message could then overtake an earlier message that was refused.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());

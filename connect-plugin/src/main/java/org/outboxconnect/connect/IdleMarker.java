@@ -12,7 +12,14 @@ import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * Marks acknowledged events as published while Connect does not poll, which happens when the task is paused or its producer is blocked. <p>If marking fails, this class keeps the failure for the next poll, which closes the database session. The task owns its buckets only while that session is open, so closing the session earlier would release the task's buckets while Connect may still be sending their records. <p>After {@link #start}, callers must hold the task's lock.
+ * Marks acknowledged events as published while Connect does not poll, which happens when the task
+ * is paused or its producer is blocked.
+ *
+ * <p>If marking fails, this class keeps the failure for the next poll, which closes the database
+ * session. The task owns its buckets only while that session is open, so closing the session
+ * earlier would release the task's buckets while Connect may still be sending their records.
+ *
+ * <p>After {@link #start}, callers must hold the task's lock.
  */
 final class IdleMarker {
 
@@ -34,7 +41,10 @@ final class IdleMarker {
         thread.scheduleWithFixedDelay(Daemons.repeatable(this::markIfIdle), 1, 1, TimeUnit.SECONDS);
   }
 
-  /** Switches to another {@link Engine}, the polling loop of one database session, and forgets a failure of the previous engine. */
+  /**
+   * Switches to another {@link Engine}, the polling loop of one database session, and forgets a
+   * failure of the previous engine.
+   */
   void use(@Nullable Engine next) {
     engine = next;
     failure = null;

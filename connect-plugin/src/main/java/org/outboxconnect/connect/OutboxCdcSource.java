@@ -26,8 +26,8 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Relays outbox events from a replication slot. Debezium's PostgreSQL connector or the direct
- * reader, which is this project's own decoder, decodes the WAL. This class owns the settings, the checks and the resume position that
- * delivery depends on.
+ * reader, which is this project's own decoder, decodes the WAL. This class owns the settings, the
+ * checks and the resume position that delivery depends on.
  */
 public final class OutboxCdcSource extends SourceConnector {
 

@@ -36,7 +36,10 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Converts a key or a value. For a value, it also reads and removes two internal headers. One names the payload's format, and the other contains the headers that the application originally gave the record. It then makes the event's trace context the current one on this thread, so that the producer's send continues the writer's trace.
+   * Converts a key or a value. For a value, it also reads and removes two internal headers. One
+   * names the payload's format, and the other contains the headers that the application originally
+   * gave the record. It then makes the event's trace context the current one on this thread, so
+   * that the producer's send continues the writer's trace.
    */
   @Override
   public byte @Nullable [] fromConnectData(
@@ -45,7 +48,9 @@ public final class OutboxConverter implements Converter, Versioned {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }
     byte[] bytes = convertValue(topic, headers, schema, value);
-    WriterTrace.enter(headers); // Done here because the value converter is the last plugin before the producer sends.
+    WriterTrace.enter(
+        headers); // Done here because the value converter is the last plugin before the producer
+    // sends.
     return bytes;
   }
 
@@ -70,7 +75,10 @@ public final class OutboxConverter implements Converter, Versioned {
     }
   }
 
-  /** Restores the application's original headers, and puts them before the headers that were added to the record later. */
+  /**
+   * Restores the application's original headers, and puts them before the headers that were added
+   * to the record later.
+   */
   private static void restoreOriginal(Headers headers) {
     Header note = headers.lastHeader(Envelope.HEADERS_NOTE);
     if (note != null) {

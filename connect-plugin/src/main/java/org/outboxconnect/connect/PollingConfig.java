@@ -59,7 +59,10 @@ final class PollingConfig extends RelaySettings {
   }
 
   /**
-   * Returns the errors of settings that do not fit together, by key. PostgreSQL needs the keys for the host, the database name and the user, and any other database needs a URL. The setting {@code explicit.topics}, which lets events name their own topics, needs {@link OutboxConverter}.
+   * Returns the errors of settings that do not fit together, by key. PostgreSQL needs the keys for
+   * the host, the database name and the user, and any other database needs a URL. The setting
+   * {@code explicit.topics}, which lets events name their own topics, needs {@link
+   * OutboxConverter}.
    */
   static SortedMap<String, String> combinationErrors(Map<String, String> settings) {
     SortedMap<String, String> errors = new TreeMap<>();
@@ -110,7 +113,8 @@ final class PollingConfig extends RelaySettings {
   /**
    * Creates the store for the database that {@code database.url} names. It does not connect yet.
    *
-   * @throws ConnectException if the URL is invalid, or if no store implementation or driver is installed for it
+   * @throws ConnectException if the URL is invalid, or if no store implementation or driver is
+   *     installed for it
    */
   OutboxStore urlStore() {
     Map<String, String> given = originalsStrings();
@@ -158,7 +162,8 @@ final class PollingConfig extends RelaySettings {
   /**
    * Creates the store for PostgreSQL. It does not connect yet.
    *
-   * @param checkInterval how often the relay checks the outbox table, and searches it for unpublished events from the beginning instead of from the last position read
+   * @param checkInterval how often the relay checks the outbox table, and searches it for
+   *     unpublished events from the beginning instead of from the last position read
    */
   PostgresStore store(Reports reports, Duration checkInterval) {
     return new PostgresStore(

@@ -33,7 +33,8 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
  * Relays the events of an outbox table to Kafka by queries, for databases without logical
- * replication. The connector marks the published events in the table, so it does not need Connect's offsets.
+ * replication. The connector marks the published events in the table, so it does not need Connect's
+ * offsets.
  */
 public final class PollingOutboxSource extends SourceConnector {
 
@@ -150,7 +151,11 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Returns whether any of the tasks with these indexes is absent from the database. A running task owns the bucket whose number is the task's index, so the task counts as absent if that bucket is free. The only way to learn from a store that a bucket is free is to acquire it, so this method briefly does that. A task that starts at the same moment may have to wait a second for its bucket.
+   * Returns whether any of the tasks with these indexes is absent from the database. A running task
+   * owns the bucket whose number is the task's index, so the task counts as absent if that bucket
+   * is free. The only way to learn from a store that a bucket is free is to acquire it, so this
+   * method briefly does that. A task that starts at the same moment may have to wait a second for
+   * its bucket.
    *
    * @return empty if the store cannot be asked
    */
@@ -190,7 +195,9 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Validates the settings and, if they are valid, connects to the database. It checks the server, the login, and the table with its columns, index and privileges. Each problem is reported on the configuration key that it concerns.
+   * Validates the settings and, if they are valid, connects to the database. It checks the server,
+   * the login, and the table with its columns, index and privileges. Each problem is reported on
+   * the configuration key that it concerns.
    */
   @Override
   public Config validate(Map<String, String> given) {

@@ -35,7 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One task of {@link PollingOutboxSource}. For each database session, it runs an {@link Engine}, the polling loop that reads events and marks them as published. The task needs locks, because Connect calls {@code commitRecord} on the producer's thread, and may call {@code stop} on any thread.
+ * One task of {@link PollingOutboxSource}. For each database session, it runs an {@link Engine},
+ * the polling loop that reads events and marks them as published. The task needs locks, because
+ * Connect calls {@code commitRecord} on the producer's thread, and may call {@code stop} on any
+ * thread.
  */
 public final class PollingOutboxTask extends SourceTask {
 
@@ -71,7 +74,8 @@ public final class PollingOutboxTask extends SourceTask {
   /**
    * Creates a task with the given intervals instead of the default ones.
    *
-   * @param checkInterval how often the task checks the outbox table, and searches it for unpublished events from the beginning instead of from the last position read
+   * @param checkInterval how often the task checks the outbox table, and searches it for
+   *     unpublished events from the beginning instead of from the last position read
    * @param gracePeriod how long a running task waits for its table to become usable again
    */
   PollingOutboxTask(Duration checkInterval, Duration gracePeriod) {
@@ -123,7 +127,8 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Returns the next events, or null if none came within a moment. While the database cannot be reached, the task does not fail, and each call tries to connect again.
+   * Returns the next events, or null if none came within a moment. While the database cannot be
+   * reached, the task does not fail, and each call tries to connect again.
    *
    * @throws ConnectException if an operator has to correct the login, the table or its privileges
    */
@@ -161,7 +166,9 @@ public final class PollingOutboxTask extends SourceTask {
     Engine opened = new Engine(config, session, Buckets.ofTask(index, count), sender, counters);
     engine = opened;
     idleMarker.use(opened);
-    // Declare where this task sends events, which fails if another live relay has a different destination. That failure counts as transient, because the tasks of a reconfigured connector restart one by one, so the other relay may be a task that still has the old settings.
+    // Declare where this task sends events, which fails if another live relay has a different
+    // destination. That failure counts as transient, because the tasks of a reconfigured connector
+    // restart one by one, so the other relay may be a task that still has the old settings.
     opened.destination().declare(null, StoreException.Kind.TRANSIENT);
     LOG.info("Relaying {} as task {} of {}", store, index, count);
     isDisconnected = false;
@@ -175,8 +182,9 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Waits for an unusable table during the grace period, and then fails the task. The task waits because an operator may be recreating the table and granting its privileges, which takes several transactions. A task that has never relayed
-   * fails at once.
+   * Waits for an unusable table during the grace period, and then fails the task. The task waits
+   * because an operator may be recreating the table and granting its privileges, which takes
+   * several transactions. A task that has never relayed fails at once.
    */
   private void awaitTable(StoreException cause) throws InterruptedException {
     if (!hasRelayed) {
@@ -204,7 +212,8 @@ public final class PollingOutboxTask extends SourceTask {
   }
 
   /**
-   * Receives the outcome of sending a record. Connect calls it for each polled record, whatever the outcome.
+   * Receives the outcome of sending a record. Connect calls it for each polled record, whatever the
+   * outcome.
    *
    * @param metadata null if Kafka has refused the record, or a transformation has dropped it
    */
@@ -234,7 +243,9 @@ public final class PollingOutboxTask extends SourceTask {
     }
     started.stop();
     if (idleMarker.hasFailed()) {
-      closeEngine(); // Marking has already failed for some events, so mark no more. If later events were marked, only the earlier ones would be sent again, after those later events.
+      closeEngine(); // Marking has already failed for some events, so mark no more. If later events
+      // were marked, only the earlier ones would be sent again, after those later
+      // events.
     } else if (engine != null) {
       try {
         engine.finish(!started.hasGivenUp());
@@ -307,7 +318,10 @@ public final class PollingOutboxTask extends SourceTask {
     }
 
     /**
-     * Returns the advice for a refused event. With {@code errors.tolerance=all}, the event is parked at once instead of being retried. The reason is that an exactly-once worker fails the task at each refusal despite that setting, so each further attempt would cost a restart of the task.
+     * Returns the advice for a refused event. With {@code errors.tolerance=all}, the event is
+     * parked at once instead of being retried. The reason is that an exactly-once worker fails the
+     * task at each refusal despite that setting, so each further attempt would cost a restart of
+     * the task.
      */
     @Override
     public String remedyAfterRefusal() {

@@ -5,7 +5,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 
-/** The counters of a polling task. They last as long as the task, across all its database sessions. */
+/**
+ * The counters of a polling task. They last as long as the task, across all its database sessions.
+ */
 final class RelayCounters implements RelayListener {
 
   final PluginCounters all = new PluginCounters();

@@ -13,7 +13,11 @@ import org.outboxconnect.smt.internal.row.Captured;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 
 /**
- * A Kafka Connect predicate that matches inserts into an outbox table. It recognizes such an insert by Debezium's envelope and the table's columns, so renaming the topic prefix, the schema or the table needs no change to the predicate. Matching the topic name instead would be risky: after such a rename, the pattern would fail to match, and every event would go to Debezium's topic for the table without an error.
+ * A Kafka Connect predicate that matches inserts into an outbox table. It recognizes such an insert
+ * by Debezium's envelope and the table's columns, so renaming the topic prefix, the schema or the
+ * table needs no change to the predicate. Matching the topic name instead would be risky: after
+ * such a rename, the pattern would fail to match, and every event would go to Debezium's topic for
+ * the table without an error.
  *
  * <p>Safe for use by many threads; does no I/O.
  *
@@ -64,7 +68,8 @@ public final class IsOutboxInsert<R extends ConnectRecord<R>> implements Predica
   /**
    * Returns whether the record adds a row to an outbox.
    *
-   * @throws DataException if the record is a change of a table that is not an outbox; the message names that table
+   * @throws DataException if the record is a change of a table that is not an outbox; the message
+   *     names that table
    */
   @Override
   public boolean test(R record) {

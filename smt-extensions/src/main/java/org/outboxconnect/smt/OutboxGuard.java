@@ -32,11 +32,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks each outbox insert for what Debezium's EventRouter transform, the converters, the producer or the broker would reject, before any of them sees the insert. An event that can't be sent fails the task, or goes to a
- * quarantine topic. Put this SMT before {@code OutboxHeaders} and EventRouter, without a predicate.
+ * Checks each outbox insert for what Debezium's EventRouter transform, the converters, the producer
+ * or the broker would reject, before any of them sees the insert. An event that can't be sent fails
+ * the task, or goes to a quarantine topic. Put this SMT before {@code OutboxHeaders} and
+ * EventRouter, without a predicate.
  *
  * <p>A record that is passed on is the same object, and no input is ever changed. Safe for use by
- * many threads once configured. The first event of an aggregate type can block while the guard waits for Kafka's list of topics, which it needs to detect colliding topic names.
+ * many threads once configured. The first event of an aggregate type can block while the guard
+ * waits for Kafka's list of topics, which it needs to detect colliding topic names.
  *
  * @param <R> record type; change events come from source connectors
  */
@@ -163,7 +166,8 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Called by Connect once, before the first record.
    *
-   * @throws ConfigException if a value is invalid, a key is unknown, or a type in {@code aggregate.types} does not give a valid topic name
+   * @throws ConfigException if a value is invalid, a key is unknown, or a type in {@code
+   *     aggregate.types} does not give a valid topic name
    */
   @Override
   public void configure(Map<String, ?> settings) {
@@ -182,7 +186,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns the given record if nothing is wrong with it. If the event is invalid and the policy is to quarantine, returns a record for the quarantine topic instead. Returns null, which drops the record, for a probe, for a change of an outbox table that adds no row, and for a heartbeat whose offset would skip events.
+   * Returns the given record if nothing is wrong with it. If the event is invalid and the policy is
+   * to quarantine, returns a record for the quarantine topic instead. Returns null, which drops the
+   * record, for a probe, for a change of an outbox table that adds no row, and for a heartbeat
+   * whose offset would skip events.
    *
    * @throws DataException if the event breaks a rule and the policy is to fail, if the table lacks
    *     a column, or if the record is a change of another table; the same record fails again until
@@ -215,7 +222,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
 
   /**
    * Recognizes a heartbeat of Debezium's {@code PostgresConnector} that has started without an
-   * offset, and has read nothing from the slot so far. The offset of such a heartbeat has the end of the WAL instead of the slot's position. If Connect stored that offset, the next task would start there, and skip the events in the slot. The guard therefore drops the heartbeat, because Connect stores no offset for a record that an SMT drops.
+   * offset, and has read nothing from the slot so far. The offset of such a heartbeat has the end
+   * of the WAL instead of the slot's position. If Connect stored that offset, the next task would
+   * start there, and skip the events in the slot. The guard therefore drops the heartbeat, because
+   * Connect stores no offset for a record that an SMT drops.
    */
   private boolean isHeartbeatBeforeFirstRead(R record) {
     if (!(record instanceof SourceRecord source)
@@ -231,7 +241,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Whether the record comes from Debezium's {@code PostgresConnector}. This cannot be checked when the configuration is validated, because Connect does not tell an SMT which connector it belongs to. The method therefore looks at the record's offset, which has the key {@code outbox_source} only if it comes from {@code OutboxCdcSource}.
+   * Whether the record comes from Debezium's {@code PostgresConnector}. This cannot be checked when
+   * the configuration is validated, because Connect does not tell an SMT which connector it belongs
+   * to. The method therefore looks at the record's offset, which has the key {@code outbox_source}
+   * only if it comes from {@code OutboxCdcSource}.
    */
   private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
@@ -251,8 +264,10 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Quarantines a logical decoding message that has an outbox prefix, or fails the task. {@code OutboxMessage}
-   * converts every valid message to a row before this SMT. If a valid message arrives here, the chain is misconfigured and the message is not at fault. Such a message therefore always fails the task, and is never quarantined.
+   * Quarantines a logical decoding message that has an outbox prefix, or fails the task. {@code
+   * OutboxMessage} converts every valid message to a row before this SMT. If a valid message
+   * arrives here, the chain is misconfigured and the message is not at fault. Such a message
+   * therefore always fails the task, and is never quarantined.
    */
   private R rejectMessage(R record, LogicalMessage message) {
     if (message.row().isPresent()) {

@@ -84,7 +84,8 @@ final class OutboxGuardConfig extends AbstractConfig {
   }
 
   /**
-   * Creates the rules that each row is checked against. Each call returns new rules, whose cache of topic names is empty.
+   * Creates the rules that each row is checked against. Each call returns new rules, whose cache of
+   * topic names is empty.
    *
    * @throws ConfigException if a type in {@code aggregate.types} does not give a valid topic name
    */

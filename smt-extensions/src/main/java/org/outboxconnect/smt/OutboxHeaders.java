@@ -33,11 +33,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives the record of an outbox insert its headers: event id, event type and the members of the
- * headers column. Put this SMT before Debezium's EventRouter transform, which unwraps the row and adds the header {@code id}.
- * Any other record is returned unchanged, as the same object.
+ * headers column. Put this SMT before Debezium's EventRouter transform, which unwraps the row and
+ * adds the header {@code id}. Any other record is returned unchanged, as the same object.
  *
- * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by many
- * threads once configured; does no I/O.
+ * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by
+ * many threads once configured; does no I/O.
  *
  * @param <R> record type; change events come from source connectors
  */
@@ -123,10 +123,12 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns a new record with headers for an outbox insert, or null for a probe. Any other record is returned unchanged.
+   * Returns a new record with headers for an outbox insert, or null for a probe. Any other record
+   * is returned unchanged.
    *
-   * @throws DataException if the row is not a valid outbox row, for example because it lacks a column or has invalid headers; the same record fails
-   *     again until the row, the table or the settings change
+   * @throws DataException if the row is not a valid outbox row, for example because it lacks a
+   *     column or has invalid headers; the same record fails again until the row, the table or the
+   *     settings change
    */
   @Override
   public @Nullable R apply(R record) {

@@ -21,12 +21,17 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change record that Debezium would produce for an insert of the same event. Any other record is returned as the same object. That includes a message with an outbox prefix that is not a valid event, which {@code OutboxGuard} handles. Put this SMT first in the connector's chain of transforms.
+ * Turns an event that {@code outbox_emit} wrote as a logical decoding message into the change
+ * record that Debezium would produce for an insert of the same event. Any other record is returned
+ * as the same object. That includes a message with an outbox prefix that is not a valid event,
+ * which {@code OutboxGuard} handles. Put this SMT first in the connector's chain of transforms.
  *
- * <p>A message is a valid event only if it is a JSON object in UTF-8 with exactly the six members that {@code outbox_emit} writes, in the same order and spelling. Nothing may come before, between or after these members, and their text must be storable in PostgreSQL's type jsonb.
+ * <p>A message is a valid event only if it is a JSON object in UTF-8 with exactly the six members
+ * that {@code outbox_emit} writes, in the same order and spelling. Nothing may come before, between
+ * or after these members, and their text must be storable in PostgreSQL's type jsonb.
  *
- * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by many
- * threads; does no I/O.
+ * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by
+ * many threads; does no I/O.
  *
  * @param <R> record type; logical messages come from source connectors
  */
@@ -104,7 +109,8 @@ public final class OutboxMessage<R extends ConnectRecord<R>>
    * Returns the insert's change record for a message that holds an event, and any other record
    * unchanged.
    *
-   * @throws DataException if the connector is configured to deliver a message's content as text instead of bytes. A malformed message never causes an exception.
+   * @throws DataException if the connector is configured to deliver a message's content as text
+   *     instead of bytes. A malformed message never causes an exception.
    */
   @Override
   public R apply(R record) {

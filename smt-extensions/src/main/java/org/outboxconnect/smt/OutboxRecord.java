@@ -21,7 +21,9 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Sends an event with an explicit topic to that topic. An explicit topic is a topic that the writer has named, instead of the topic that the aggregate type selects. Put this SMT after Debezium's EventRouter transform. It never changes its input, and is thread-safe.
+ * Sends an event with an explicit topic to that topic. An explicit topic is a topic that the writer
+ * has named, instead of the topic that the aggregate type selects. Put this SMT after Debezium's
+ * EventRouter transform. It never changes its input, and is thread-safe.
  *
  * @param <R> record type
  */
@@ -50,8 +52,9 @@ public final class OutboxRecord<R extends ConnectRecord<R>>
   }
 
   /**
-   * Routes a record that has an envelope to its explicit topic. An {@link Envelope} is a JSON object in the payload column that holds the topic and the record's actual value. A record with a malformed envelope
-   * passes unchanged, and the converter rejects it.
+   * Routes a record that has an envelope to its explicit topic. An {@link Envelope} is a JSON
+   * object in the payload column that holds the topic and the record's actual value. A record with
+   * a malformed envelope passes unchanged, and the converter rejects it.
    */
   @Override
   public R apply(R record) {

@@ -7,14 +7,18 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.outboxconnect.postgresql.internal.Jdbc;
 
 /**
- * Connects through the PostgreSQL JDBC driver, and explains the failure if the driver is missing. That can happen with the slim archive, the plugin's distribution for workers that already have Debezium, which contains no JDBC driver. Without this class, Connect would report only a {@code LinkageError} without its cause.
+ * Connects through the PostgreSQL JDBC driver, and explains the failure if the driver is missing.
+ * That can happen with the slim archive, the plugin's distribution for workers that already have
+ * Debezium, which contains no JDBC driver. Without this class, Connect would report only a {@code
+ * LinkageError} without its cause.
  */
 public final class JdbcDriver {
 
   private JdbcDriver() {}
 
   /**
-   * Opens a connection. If the login uses a token from an authentication plugin, a rejected token is reported as a transient failure, because the next attempt has a new token.
+   * Opens a connection. If the login uses a token from an authentication plugin, a rejected token
+   * is reported as a transient failure, because the next attempt has a new token.
    */
   public static Connection connect(String url, Properties properties) throws SQLException {
     require();
@@ -25,7 +29,8 @@ public final class JdbcDriver {
       if (hasPlugin && String.valueOf(e.getSQLState()).startsWith("28")) {
         throw new RejectedToken(String.valueOf(e.getMessage()));
       } else if (hasPlugin && "99999".equals(e.getSQLState()) && e.getCause() != null) {
-        // The driver hides the plugin's exception behind a generic error. Report only the class of that exception, because its message could quote a secret.
+        // The driver hides the plugin's exception behind a generic error. Report only the class of
+        // that exception, because its message could quote a secret.
         throw new RejectedToken(e.getCause().getClass().getName());
       }
       throw e;
@@ -48,7 +53,10 @@ public final class JdbcDriver {
   }
 
   /**
-   * A failed login with an authentication plugin's token. The driver's exception is not attached as the cause: the innermost SQLSTATE in the chain of causes decides whether the connection is retried. That SQLSTATE has to be this exception's 08001 (unable to connect), which counts as transient.
+   * A failed login with an authentication plugin's token. The driver's exception is not attached as
+   * the cause: the innermost SQLSTATE in the chain of causes decides whether the connection is
+   * retried. That SQLSTATE has to be this exception's 08001 (unable to connect), which counts as
+   * transient.
    */
   public static final class RejectedToken extends SQLException {
     private static final long serialVersionUID = 1L;

@@ -25,7 +25,10 @@ public final class MaskedErrors {
 
   private MaskedErrors() {}
 
-  /** Logs the errors of {@code database.*} keys, and repeats their hints on {@code connector.class}. That key has a literal value, so the worker does not mask its errors. */
+  /**
+   * Logs the errors of {@code database.*} keys, and repeats their hints on {@code connector.class}.
+   * That key has a literal value, so the worker does not mask its errors.
+   */
   public static Config explain(Config result, Map<String, String> settings) {
     List<ConfigValue> values = new ArrayList<>(result.configValues());
     values.replaceAll(value -> withMissingProvider(value, settings));
@@ -34,7 +37,8 @@ public final class MaskedErrors {
       if (value.name().startsWith("database.")) {
         for (String error : value.errorMessages()) {
           LOG.warn("Validation rejected {}: {}", value.name(), error);
-          // Repeat only the error's hint, which is its advice on how to fix the problem. That is safe, because the hints for these keys never contain a configured value.
+          // Repeat only the error's hint, which is its advice on how to fix the problem. That is
+          // safe, because the hints for these keys never contain a configured value.
           String problem =
               value.name()
                   + " was rejected. If this response hides the cause, see the worker's log";

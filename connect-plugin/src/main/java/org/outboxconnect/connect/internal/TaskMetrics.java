@@ -13,7 +13,10 @@ public final class TaskMetrics {
 
   private TaskMetrics() {}
 
-  /** Exposes the counters as the task's plugin metrics. On a worker older than Connect 4.1, it only logs that they are unavailable. */
+  /**
+   * Exposes the counters as the task's plugin metrics. On a worker older than Connect 4.1, it only
+   * logs that they are unavailable.
+   */
   public static void register(PluginCounters counters, SourceTaskContext context) {
     PluginMetrics metrics;
     try {

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * accepts no further statement in such a transaction. A commit would roll everything back, and with
  * pgjdbc's default settings it would not throw. The caller must roll back.
  *
- * <p>If this exception has no cause, the JDBC driver already knew that the transaction was aborted, and no statement was sent to the server.
+ * <p>If this exception has no cause, the JDBC driver already knew that the transaction was aborted,
+ * and no statement was sent to the server.
  */
 public final class AbortedTransactionException extends OutboxException {
 

@@ -14,9 +14,11 @@ public interface BinarySerializer<T> {
    * Returns the record's value. Null is an error, not a tombstone.
    *
    * @param topic the topic that the relay will send the event to
-   * @param headers the event's headers, which the serializer may change. Without a {@code content-type}, the
-   *     event gets {@code application/octet-stream}
-   * @throws Exception if serialization fails. The caller then gets an {@link InvalidEventException} that names only the type of this exception, because the exception's message may quote the payload
+   * @param headers the event's headers, which the serializer may change. Without a {@code
+   *     content-type}, the event gets {@code application/octet-stream}
+   * @throws Exception if serialization fails. The caller then gets an {@link InvalidEventException}
+   *     that names only the type of this exception, because the exception's message may quote the
+   *     payload
    */
   byte @Nullable [] serialize(String topic, Map<String, String> headers, T payload)
       throws Exception;

@@ -21,14 +21,16 @@ final class CallerTransaction {
   private CallerTransaction() {}
 
   /**
-   * Refuses a connection that cannot write in a transaction. It asks only the driver, so nothing is sent to the server.
+   * Refuses a connection that cannot write in a transaction. It asks only the driver, so nothing is
+   * sent to the server.
    *
    * @param what the call, as in "append 3 events"
    */
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
     if (!Backend.of(connection).abortsTransactions()) {
-      return; // Skip the remaining checks outside PostgreSQL. MySQL's driver would query the server for isReadOnly, and a read-only server refuses the insert anyway.
+      return; // Skip the remaining checks outside PostgreSQL. MySQL's driver would query the server
+      // for isReadOnly, and a read-only server refuses the insert anyway.
     }
     if (connection.isReadOnly()) {
       throw refused(what, "is read-only", READ_ONLY_HINT);

@@ -19,11 +19,16 @@ public interface CurrentTransaction {
   /** Writes the event, for example with {@link OutboxWriter#append}. */
   void append(OutboxEvent event) throws SQLException;
 
-  /** Makes the transaction's commit fail. The producer calls this when it could not write a record, so that the transaction does not commit without that record. */
+  /**
+   * Makes the transaction's commit fail. The producer calls this when it could not write a record,
+   * so that the transaction does not commit without that record.
+   */
   void preventCommit() throws SQLException;
 
   /**
-   * Returns the implementation for JDBC. To prevent a commit after a failure, it closes the connection. A rollback alone would not be enough, because the statements that follow it would commit as a new transaction.
+   * Returns the implementation for JDBC. To prevent a commit after a failure, it closes the
+   * connection. A rollback alone would not be enough, because the statements that follow it would
+   * commit as a new transaction.
    */
   static CurrentTransaction jdbc(OutboxWriter writer, ConnectionSource connections) {
     return new JdbcTransaction(

@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.Envelope;
 /** Holds validated events as the schema's write functions take them: one array per column. */
 final class EventColumns {
 
-  // Limits the total length of the payloads and headers of one call. A message to PostgreSQL cannot exceed 1 GiB, and the driver copies it more than once.
+  // Limits the total length of the payloads and headers of one call. A message to PostgreSQL cannot
+  // exceed 1 GiB, and the driver copies it more than once.
   private static final long MAX_CHARACTERS = 256L << 20;
 
   private final String[] ids;
@@ -114,7 +115,10 @@ final class EventColumns {
   }
 
   /**
-   * Returns the text of column {@code payload} for this value: the value itself, or, if the event has an explicit topic, an {@link Envelope} that wraps the value together with that topic. An explicit topic is a topic that the event names itself, instead of getting it from its aggregate type.
+   * Returns the text of column {@code payload} for this value: the value itself, or, if the event
+   * has an explicit topic, an {@link Envelope} that wraps the value together with that topic. An
+   * explicit topic is a topic that the event names itself, instead of getting it from its aggregate
+   * type.
    */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()
@@ -142,7 +146,11 @@ final class EventColumns {
     return ids.length;
   }
 
-  /** The arguments of PostgreSQL's write function. The headers of an event with an explicit topic get an extra member, which makes the function check that topic. See {@link Envelope#TOPIC_MEMBER}. */
+  /**
+   * The arguments of PostgreSQL's write function. The headers of an event with an explicit topic
+   * get an extra member, which makes the function check that topic. See {@link
+   * Envelope#TOPIC_MEMBER}.
+   */
   List<String[]> arguments() {
     String[] given = headers.clone();
     for (int i = 0; i < given.length; i++) {

@@ -22,8 +22,8 @@ import org.outboxconnect.contract.internal.Topics;
  * constraints enforce the same rules for other writers.
  *
  * @param topics the topic pattern, in which an aggregate type must give a valid topic name
- * @param explicit the topics that an event may name explicitly, instead of getting its topic from its aggregate type; null if only the database or the relay checks
- *     explicit topics
+ * @param explicit the topics that an event may name explicitly, instead of getting its topic from
+ *     its aggregate type; null if only the database or the relay checks explicit topics
  * @param isOneTable whether the relay is Debezium's {@code PostgresConnector}, which carries only
  *     JSON events that are routed by their aggregate type
  */
@@ -36,7 +36,9 @@ record EventRules(TopicPattern topics, @Nullable ExplicitTopics explicit, boolea
   /**
    * Checks an event and returns its headers as JSON.
    *
-   * @param trace the trace context to add to the headers, as far as it fits within their size limit. It is not added if the event has its own trace context, or comes from {@link OutboxProducer}.
+   * @param trace the trace context to add to the headers, as far as it fits within their size
+   *     limit. It is not added if the event has its own trace context, or comes from {@link
+   *     OutboxProducer}.
    */
   HeadersJson check(OutboxEvent event, TraceContext trace) throws EventFault {
     if (isOneTable) {

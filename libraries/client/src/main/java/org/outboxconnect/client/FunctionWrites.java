@@ -28,8 +28,10 @@ final class FunctionWrites implements PostgresWrites {
 
   /**
    * Calls the write function with one array per column. The text is the same for any number of
-   * events, so that the driver prepares it once. The casts let PostgreSQL, not the driver, turn text into uuid and jsonb. That is needed for the Vert.x client, which accepts an array of strings only for a parameter whose type is text[]. The
-   * writer already knows the IDs, so the statement returns only their number.
+   * events, so that the driver prepares it once. The casts let PostgreSQL, not the driver, turn
+   * text into uuid and jsonb. That is needed for the Vert.x client, which accepts an array of
+   * strings only for a parameter whose type is text[]. The writer already knows the IDs, so the
+   * statement returns only their number.
    */
   private static final String ARRAY_FORM =
       "SELECT pg_catalog.cardinality(%s(?::text[]::uuid[], ?::text[], ?::text[], ?::text[], ?::text[], ?::text[]))";
@@ -38,12 +40,17 @@ final class FunctionWrites implements PostgresWrites {
       "SELECT %s(?::text, ?::text, ?::text, ?::jsonb, ?::jsonb, ?::uuid)";
 
   /**
-   * An extra result column for {@link #ARRAY_FORM}, which says whether the role may also call the overload for one event, {@link #ROW_FORM}. A DBA may have granted only the array form.
+   * An extra result column for {@link #ARRAY_FORM}, which says whether the role may also call the
+   * overload for one event, {@link #ROW_FORM}. A DBA may have granted only the array form.
    */
   private static final String MAY_CALL_ROW_FORM =
       ", pg_catalog.has_function_privilege(pg_catalog.to_regprocedure(?::text || '(text, text, text, jsonb, jsonb, uuid)'), 'EXECUTE')";
 
-  /** How a single event is written. The write function has two overloads: the row form takes the values of one event, and the array form takes one array per column. The row form costs the server less. */
+  /**
+   * How a single event is written. The write function has two overloads: the row form takes the
+   * values of one event, and the array form takes one array per column. The row form costs the
+   * server less.
+   */
   private enum SingleEvents {
     UNDECIDED,
     ROW_FORM,
@@ -98,7 +105,9 @@ final class FunctionWrites implements PostgresWrites {
 
   /**
    * Whether the row form can write these events. It takes a single event, but not JSON with an
-   * explicit topic, because the size of such a payload has to be measured on the text as it is given. Only the array form does that, since the row form receives the payload already converted to {@code jsonb}.
+   * explicit topic, because the size of such a payload has to be measured on the text as it is
+   * given. Only the array form does that, since the row form receives the payload already converted
+   * to {@code jsonb}.
    */
   private static boolean fitsRowForm(EventColumns columns) {
     return columns.size() == 1
@@ -136,8 +145,8 @@ final class FunctionWrites implements PostgresWrites {
   }
 
   /**
-   * Writes one event with the row form. The row form takes the ID as its last argument, whereas the array form takes it
-   * first.
+   * Writes one event with the row form. The row form takes the ID as its last argument, whereas the
+   * array form takes it first.
    */
   private void writeRow(Connection connection, List<String[]> arguments) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(rowForm)) {
@@ -147,7 +156,10 @@ final class FunctionWrites implements PostgresWrites {
       statement.setString(arguments.size(), arguments.get(0)[0]);
       statement.execute();
     } catch (SQLException failure) {
-      if ("42501".equals(failure.getSQLState())) { // Permission was denied, for example after SET ROLE or a REVOKE. Use the array form for this login from here on.
+      if ("42501"
+          .equals(
+              failure.getSQLState())) { // Permission was denied, for example after SET ROLE or a
+        // REVOKE. Use the array form for this login from here on.
         singleEvents.put(login(connection), SingleEvents.ARRAY_FORM);
       }
       throw failure;

@@ -9,7 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guards the connection that is given to a handler, the application's code that applies a consumed message, so that the handler cannot end the transaction. While a handler runs, the inbox has already recorded messages whose effects are not written yet. A commit by the handler would store those records without the effects.
+ * Guards the connection that is given to a handler, the application's code that applies a consumed
+ * message, so that the handler cannot end the transaction. While a handler runs, the inbox has
+ * already recorded messages whose effects are not written yet. A commit by the handler would store
+ * those records without the effects.
  */
 final class HandlerConnection implements InvocationHandler {
 

@@ -10,8 +10,9 @@ import org.outboxconnect.client.internal.jdbc.TransactionStatus;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 
 /**
- * Sets a savepoint around the work of recording messages in the inbox and applying them with the application's handler, so that a failure leaves nothing behind,
- * whatever the caller does with the exception.
+ * Sets a savepoint around the work of recording messages in the inbox and applying them with the
+ * application's handler, so that a failure leaves nothing behind, whatever the caller does with the
+ * exception.
  */
 final class HandlerScope {
 
@@ -44,7 +45,9 @@ final class HandlerScope {
   }
 
   /**
-   * Calls the handler with a guarded connection. It throws if the transaction has ended inside the handler. Outside PostgreSQL, a deadlock or a failed append ends the transaction even if the handler catches the exception, and whatever the handler writes afterwards must not commit.
+   * Calls the handler with a guarded connection. It throws if the transaction has ended inside the
+   * handler. Outside PostgreSQL, a deadlock or a failed append ends the transaction even if the
+   * handler catches the exception, and whatever the handler writes afterwards must not commit.
    */
   static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
       throws SQLException, X {
@@ -87,7 +90,8 @@ final class HandlerScope {
       String state = e.getSQLState() == null ? "" : e.getSQLState();
       switch (state) {
         case "25P02" -> throw CallerTransaction.aborted(what, e);
-        // Either no transaction is open (25P01), or the open transaction does not have this savepoint (3B001). In both cases, the handler has ended the original transaction.
+        // Either no transaction is open (25P01), or the open transaction does not have this
+        // savepoint (3B001). In both cases, the handler has ended the original transaction.
         case "25P01", "3B001" -> throw ended("committed or rolled back", e);
         default -> throw e;
       }
@@ -99,13 +103,17 @@ final class HandlerScope {
       savepoint.rollBack();
       savepoint.release();
     } catch (SQLException e) {
-      failure.addSuppressed(e); // The rollback to the savepoint has failed, because the connection broke or the handler has ended the transaction.
+      failure.addSuppressed(
+          e); // The rollback to the savepoint has failed, because the connection broke or the
+      // handler has ended the transaction.
       rollBackUnlessAborted(failure);
     }
   }
 
   /**
-   * Rolls the whole transaction back if the database, unlike PostgreSQL, does not abort a transaction after a failed statement. Without this rollback, the caller could commit what the handler wrote after it had ended the original transaction.
+   * Rolls the whole transaction back if the database, unlike PostgreSQL, does not abort a
+   * transaction after a failed statement. Without this rollback, the caller could commit what the
+   * handler wrote after it had ended the original transaction.
    */
   private void rollBackUnlessAborted(Throwable failure) {
     try {

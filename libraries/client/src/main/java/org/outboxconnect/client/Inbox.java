@@ -22,9 +22,15 @@ import org.outboxconnect.client.internal.jdbc.InboxRecorder;
  * message that is delivered twice takes effect once.
  *
  * <p>Safe for use by many threads. A {@link Connection} is not: it is used on the calling thread
- * only, and never kept, committed or closed here. On databases other than PostgreSQL, a failure to record a message rolls the whole transaction back. So does a deadlock or a failed append to the outbox, even if the handler catches the exception.
+ * only, and never kept, committed or closed here. On databases other than PostgreSQL, a failure to
+ * record a message rolls the whole transaction back. So does a deadlock or a failed append to the
+ * outbox, even if the handler catches the exception.
  *
- * <p>{@link #apply(DataSource, UUID, InboxHandler)} opens a transaction, records the message, calls the handler and commits. {@link #apply(Connection, UUID, InboxHandler)} and {@link #applyAll} record and call the handler in the caller's transaction. {@link #record} and {@link #recordAll} only record, so the caller also writes the message's effect, that is, the changes that the message causes.
+ * <p>{@link #apply(DataSource, UUID, InboxHandler)} opens a transaction, records the message, calls
+ * the handler and commits. {@link #apply(Connection, UUID, InboxHandler)} and {@link #applyAll}
+ * record and call the handler in the caller's transaction. {@link #record} and {@link #recordAll}
+ * only record, so the caller also writes the message's effect, that is, the changes that the
+ * message causes.
  *
  * <p>On PostgreSQL, {@link #record} and {@code apply} need only the table {@code inbox}, with the
  * primary key {@code (consumer, message_id)}. The methods for lists need the inbox migrations.
@@ -87,7 +93,11 @@ public final class Inbox {
   }
 
   /**
-   * Returns the ID to pass to the other methods for a record. That is normally the event's ID. The exception is a record from a replay, in which an operator has past events published again. If the replay is addressed to this consumer, the result is derived from the event's ID and the replay's ID, so that the consumer applies the event once more, however often the record is delivered.
+   * Returns the ID to pass to the other methods for a record. That is normally the event's ID. The
+   * exception is a record from a replay, in which an operator has past events published again. If
+   * the replay is addressed to this consumer, the result is derived from the event's ID and the
+   * replay's ID, so that the consumer applies the event once more, however often the record is
+   * delivered.
    *
    * @param eventId the record's header {@code id}
    * @param headers the record's headers; only {@code outboxReplayId} and {@code outboxReplayFor}
@@ -139,7 +149,8 @@ public final class Inbox {
    *
    * @param connection open connection with auto-commit off, the one that the effects are written on
    * @param messageIds the records' headers {@code id}; may be empty
-   * @return an outcome for each ID, in the same order. If an ID is repeated in the list, every occurrence after the first is a duplicate
+   * @return an outcome for each ID, in the same order. If an ID is repeated in the list, every
+   *     occurrence after the first is a duplicate
    * @throws UnusableConnectionException if the connection is closed, read-only or in auto-commit
    *     mode; nothing has been sent
    * @throws MissingSchemaException if the migrations have not been run; the caller must roll back
@@ -172,8 +183,9 @@ public final class Inbox {
    * Records the message and applies it, if it is the first time, in the caller's transaction.
    * Nothing is committed: the effect and the inbox row become durable when the caller commits.
    *
-   * <p>The effect and the inbox row are written inside a savepoint. If this method throws, both are undone and the rest of the transaction is unchanged, unless stated otherwise below. So a caller that swallows the
-   * exception and commits has not applied the message, and will get it again.
+   * <p>The effect and the inbox row are written inside a savepoint. If this method throws, both are
+   * undone and the rest of the transaction is unchanged, unless stated otherwise below. So a caller
+   * that swallows the exception and commits has not applied the message, and will get it again.
    *
    * @param connection open connection with auto-commit off
    * @param messageId the record's header {@code id}
@@ -184,7 +196,8 @@ public final class Inbox {
    * @throws AbortedTransactionException if a statement of the handler failed and the handler still
    *     returned normally
    * @throws EndedTransactionException if the handler tried to commit, roll back, close the
-   *     connection or switch auto-commit on, which is rejected. It is also thrown if the handler has ended the transaction with an SQL statement; in that case the caller must roll back
+   *     connection or switch auto-commit on, which is rejected. It is also thrown if the handler
+   *     has ended the transaction with an SQL statement; in that case the caller must roll back
    * @throws UnusableConnectionException if the connection is closed, read-only or in auto-commit
    *     mode; nothing has been sent
    * @throws MissingSchemaException if the migrations have not been run
@@ -255,13 +268,15 @@ public final class Inbox {
    * <p>After a serialization failure or deadlock (SQLSTATE 40001 or 40P01, also as a cause), the
    * transaction is retried and the handler is called again, up to ten attempts in total. Whatever
    * is thrown here, the message counts as never seen, with two exceptions: if the connection broke
-   * during the commit, the outcome is unknown, and if the handler has run an SQL statement that commits, the committed changes stay.
+   * during the commit, the outcome is unknown, and if the handler has run an SQL statement that
+   * commits, the committed changes stay.
    *
    * @param dataSource provides a connection for each attempt, which is returned with its original
    *     auto-commit mode
    * @param messageId the record's header {@code id}
    * @param handler called on this thread, only for the first time
-   * @return the outcome, which is already committed. Acknowledge the message only after this method has returned
+   * @return the outcome, which is already committed. Acknowledge the message only after this method
+   *     has returned
    * @throws X what the handler threw
    * @throws AbortedTransactionException if a statement of the handler failed and the handler still
    *     returned normally

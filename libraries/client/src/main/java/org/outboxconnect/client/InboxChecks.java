@@ -13,8 +13,10 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.InboxSchema;
 
 /**
- * Refuses an inbox table that cannot detect duplicates. If the primary key is missing, the insert into the inbox fails by itself. Finding the other defects takes a catalog query that costs more than the insert, so that query runs only on the first use
- * of each table, again every second, and before a message is reported as a duplicate. Thread-safe.
+ * Refuses an inbox table that cannot detect duplicates. If the primary key is missing, the insert
+ * into the inbox fails by itself. Finding the other defects takes a catalog query that costs more
+ * than the insert, so that query runs only on the first use of each table, again every second, and
+ * before a message is reported as a duplicate. Thread-safe.
  */
 final class InboxChecks {
 
@@ -37,7 +39,10 @@ final class InboxChecks {
   }
 
   /**
-   * A statement in two forms. Both return two columns: {@link #TABLE_IDENTITY}, and whether the statement found the table free of defects. The {@code checking} form inspects the table, which saves the round trip of a separate check. The {@code plain} form inspects nothing, and always returns false in the second column.
+   * A statement in two forms. Both return two columns: {@link #TABLE_IDENTITY}, and whether the
+   * statement found the table free of defects. The {@code checking} form inspects the table, which
+   * saves the round trip of a separate check. The {@code plain} form inspects nothing, and always
+   * returns false in the second column.
    */
   record Sql(String plain, String checking) {
     /** Creates both forms from a template that has one {@code %s} for those two columns. */
@@ -48,7 +53,10 @@ final class InboxChecks {
     }
   }
 
-  /** Returns the checking form if no table has been checked in the current {@link #INTERVAL}. Returns the plain form if one has. */
+  /**
+   * Returns the checking form if no table has been checked in the current {@link #INTERVAL}.
+   * Returns the plain form if one has.
+   */
   String choose(Sql sql) {
     long now = System.nanoTime();
     if (now - expiresAt >= 0) {
@@ -59,7 +67,8 @@ final class InboxChecks {
   }
 
   /**
-   * Checks the table with a separate query. The query is skipped if the table has passed a recent check, or if {@code row}, the result of a {@link Sql} statement, reports no defect.
+   * Checks the table with a separate query. The query is skipped if the table has passed a recent
+   * check, or if {@code row}, the result of a {@link Sql} statement, reports no defect.
    */
   void verify(Connection connection, ResultSet row, String what) throws SQLException {
     String table = row.getString(1);
@@ -72,7 +81,8 @@ final class InboxChecks {
   }
 
   /**
-   * Checks the table for defects. If it has one, this aborts the transaction and throws, so that the inbox row cannot be committed although its message has not been applied.
+   * Checks the table for defects. If it has one, this aborts the transaction and throws, so that
+   * the inbox row cannot be committed although its message has not been applied.
    */
   void check(Connection connection, String what) throws SQLException {
     Optional<InboxDefect> defect = Backend.of(connection).findDefect(schema);
@@ -89,7 +99,8 @@ final class InboxChecks {
   /** Throws if the insert failed because of a defect. */
   static void refuseIfDefect(SQLException e, String what) {
     switch (String.valueOf(e.getSQLState())) {
-      // No unique index matches the insert's ON CONFLICT clause, or the matching constraint is deferrable.
+      // No unique index matches the insert's ON CONFLICT clause, or the matching constraint is
+      // deferrable.
       case "42P10", "55000" -> throw refused(InboxDefect.NO_KEY, what, e);
       case "42703" -> throw refused(InboxDefect.OTHER_TABLE, what, e);
       case "23505", "23P01" -> throw refused(InboxDefect.CONFLICTING_INDEX, what, e);

@@ -16,7 +16,8 @@ public final class InvalidEventException extends OutboxException {
     super(message, cause);
   }
 
-  // The message quotes the EventFault, which contains no event content. The EventFault is not kept as the
+  // The message quotes the EventFault, which contains no event content. The EventFault is not kept
+  // as the
   // cause, because its stack trace would only repeat this one.
   InvalidEventException(OutboxEvent event, int index, int count, EventFault fault) {
     super(

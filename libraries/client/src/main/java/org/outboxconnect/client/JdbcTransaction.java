@@ -4,12 +4,18 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** The caller's JDBC transaction, in which {@link OutboxProducer} writes its records. {@link CurrentTransaction#jdbc} creates it. */
+/**
+ * The caller's JDBC transaction, in which {@link OutboxProducer} writes its records. {@link
+ * CurrentTransaction#jdbc} creates it.
+ */
 record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
     implements CurrentTransaction {
   private static final String PROCESS = UUID.randomUUID().toString();
 
-  /** Returns an ID of the driver's connection. It stands in for an ID of the transaction, which JDBC does not provide. */
+  /**
+   * Returns an ID of the driver's connection. It stands in for an ID of the transaction, which JDBC
+   * does not provide.
+   */
   @Override
   public String id() throws SQLException {
     Connection connection = HandlerConnection.unguarded(connections.get());
@@ -26,7 +32,9 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      SqlRefusal.rollBack(connection); // This connection belongs to an inbox handler. The inbox notices the rollback, and counts a failed attempt to apply the message.
+      SqlRefusal.rollBack(
+          connection); // This connection belongs to an inbox handler. The inbox notices the
+      // rollback, and counts a failed attempt to apply the message.
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()
         && !SqlRefusal.abort(connection)) {

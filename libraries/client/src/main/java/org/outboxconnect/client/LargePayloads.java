@@ -11,7 +11,11 @@ import org.outboxconnect.client.internal.event.EventFault;
 import org.outboxconnect.client.internal.event.EventPayload;
 import org.outboxconnect.contract.internal.Hex;
 
-/** Uploads a writer's large payloads to a {@link PayloadStore}, such as S3, so that the event carries only a reference. {@code thresholdBytes} is the size above which a payload is uploaded, and a payload above {@code maxBytes} is refused. */
+/**
+ * Uploads a writer's large payloads to a {@link PayloadStore}, such as S3, so that the event
+ * carries only a reference. {@code thresholdBytes} is the size above which a payload is uploaded,
+ * and a payload above {@code maxBytes} is refused.
+ */
 record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
 
   LargePayloads {
@@ -37,7 +41,10 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
     }
   }
 
-  /** Returns the event as it will be published, but with an empty payload. The reference to the uploaded payload takes that place later. */
+  /**
+   * Returns the event as it will be published, but with an empty payload. The reference to the
+   * uploaded payload takes that place later.
+   */
   static OutboxEvent placeholder(OutboxEvent event) {
     Map<String, String> headers = new LinkedHashMap<>(event.headers());
     headers.put(EventPayload.CONTENT_TYPE, PayloadReference.CONTENT_TYPE);
@@ -49,7 +56,8 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
     byte[] bytes = requireNonNull(event.payload().bytes());
     String sha256 = Hex.sha256(bytes);
     try {
-      // The object's name includes the payload's hash, so an event that reuses an ID cannot overwrite the payload of a published event.
+      // The object's name includes the payload's hash, so an event that reuses an ID cannot
+      // overwrite the payload of a published event.
       String location = requireNonNull(store.put(event.id() + "-" + sha256, bytes), "location");
       String contentType = event.headers().get(EventPayload.CONTENT_TYPE);
       return new PayloadReference(location, bytes.length, sha256, contentType).toJson();

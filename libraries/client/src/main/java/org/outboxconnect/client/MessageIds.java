@@ -13,7 +13,9 @@ public final class MessageIds {
   /**
    * Returns a name-based UUID, which is always the same for the same arguments.
    *
-   * @param source a fixed name for the table that issues the IDs, such as {@code orders}. If two tables used the same name, their equal IDs would get the same UUID, and the inbox would skip events as duplicates
+   * @param source a fixed name for the table that issues the IDs, such as {@code orders}. If two
+   *     tables used the same name, their equal IDs would get the same UUID, and the inbox would
+   *     skip events as duplicates
    * @param id the record's header {@code id}
    * @throws IllegalArgumentException if the source is blank
    */

@@ -25,7 +25,8 @@ final class OneTableWrites implements PostgresWrites {
   private final Form lists;
 
   /**
-   * The {@code INSERT} and the {@code DELETE} in one of two forms. The form for one event takes single values as parameters, and the form for a list of events takes arrays.
+   * The {@code INSERT} and the {@code DELETE} in one of two forms. The form for one event takes
+   * single values as parameters, and the form for a list of events takes arrays.
    *
    * @param both the two statements in one text, which pgjdbc sends in one round trip
    */
@@ -50,7 +51,9 @@ final class OneTableWrites implements PostgresWrites {
   }
 
   /**
-   * Returns the statements for a caller that executes them itself. Each statement checks on the server that it has changed one row for each event, because the caller cannot be relied on to read the row counts.
+   * Returns the statements for a caller that executes them itself. Each statement checks on the
+   * server that it has changed one row for each event, because the caller cannot be relied on to
+   * read the row counts.
    */
   @Override
   public List<Command> commands(EventColumns columns) {
@@ -77,7 +80,9 @@ final class OneTableWrites implements PostgresWrites {
     return columns.arrays().get(0);
   }
 
-  /** Returns the arrays of the six inserted columns, followed by the array of event IDs once more. */
+  /**
+   * Returns the arrays of the six inserted columns, followed by the array of event IDs once more.
+   */
   private static List<String[]> withIds(EventColumns columns) {
     List<String[]> parameters = new ArrayList<>(columns.arrays());
     parameters.add(idsOf(columns));

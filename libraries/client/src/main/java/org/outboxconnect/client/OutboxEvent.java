@@ -18,8 +18,11 @@ import org.outboxconnect.contract.internal.Envelope;
  * One event that a service announces. Immutable and safe for use by many threads, as long as the
  * same event isn't appended twice: its id is the primary key of the outbox.
  *
- * <p>The payload is JSON, exact bytes or a tombstone. A payload that is given as an object is serialized before the event is created, so later changes to the object have no effect. Apart from that serialization, creating an event checks only for nulls. {@link OutboxWriter} validates the event before it sends anything to the database. The database sets the creation
- * time; the caller cannot.
+ * <p>The payload is JSON, exact bytes or a tombstone. A payload that is given as an object is
+ * serialized before the event is created, so later changes to the object have no effect. Apart from
+ * that serialization, creating an event checks only for nulls. {@link OutboxWriter} validates the
+ * event before it sends anything to the database. The database sets the creation time; the caller
+ * cannot.
  */
 public final class OutboxEvent {
 
@@ -152,7 +155,8 @@ public final class OutboxEvent {
   }
 
   /**
-   * The payload as the caller or the serializer wrote it. The value of the Kafka record can differ, because it is the text that PostgreSQL outputs for the payload as jsonb.
+   * The payload as the caller or the serializer wrote it. The value of the Kafka record can differ,
+   * because it is the text that PostgreSQL outputs for the payload as jsonb.
    *
    * @throws IllegalStateException unless {@link #isJson}
    */
@@ -293,8 +297,10 @@ public final class OutboxEvent {
     /**
      * Sets the payload to an object, which is serialised now, by the serializer of the builder.
      *
-     * <p>If the builder has no serializer, Jackson 2 serialises the object, or Jackson 3 if Jackson 2 is absent or does not support a type. A Jackson tree, such as a {@code JsonNode}, is always written by the Jackson version that it belongs to. Times and durations become ISO
-     * 8601 strings. A number that is NaN or infinite has no JSON form and is refused by the writer.
+     * <p>If the builder has no serializer, Jackson 2 serialises the object, or Jackson 3 if Jackson
+     * 2 is absent or does not support a type. A Jackson tree, such as a {@code JsonNode}, is always
+     * written by the Jackson version that it belongs to. Times and durations become ISO 8601
+     * strings. A number that is NaN or infinite has no JSON form and is refused by the writer.
      *
      * @param payload any object except a string or bytes, which would become one quoted JSON
      *     string: JSON text goes to {@link #payloadJson}, and bytes to {@link #payloadBytes}
@@ -307,7 +313,8 @@ public final class OutboxEvent {
 
     /**
      * Sets the payload to an object that {@link #build} serializes to exact bytes. If the writer
-     * has its own topic pattern, start the event with {@link OutboxWriter#event()}, so that the serializer is given the right topic name.
+     * has its own topic pattern, start the event with {@link OutboxWriter#event()}, so that the
+     * serializer is given the right topic name.
      */
     public <T> Builder payload(T payload, BinarySerializer<? super T> serializer) {
       this.payload = Payloads.serialized(payload, serializer);
@@ -340,8 +347,9 @@ public final class OutboxEvent {
     /**
      * Adds a record header, or replaces the one of the same name.
      *
-     * @param name any name except those that the record format reserves ({@code id}, {@code eventId}, {@code eventType},
-     *     {@code createdAt}) and those that begin with {@code __debezium} or {@code __connect}
+     * @param name any name except those that the record format reserves ({@code id}, {@code
+     *     eventId}, {@code eventType}, {@code createdAt}) and those that begin with {@code
+     *     __debezium} or {@code __connect}
      * @param value sent as UTF-8 text
      */
     public Builder header(String name, String value) {

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The base class of the exceptions that {@link OutboxWriter} and {@link Inbox} throw. The message
  * says what was wrong, what was expected, in which state the transaction is and what to do. Neither
  * the message nor a cause holds payload or header values. A message can name the payload's members.
- * It omits the detail and context of the server's error, because they quote the row. A server error that no subclass of this class describes is thrown as a {@link java.sql.SQLException}.
+ * It omits the detail and context of the server's error, because they quote the row. A server error
+ * that no subclass of this class describes is thrown as a {@link java.sql.SQLException}.
  */
 public class OutboxException extends RuntimeException {
 

@@ -11,8 +11,10 @@ import org.outboxconnect.client.internal.jdbc.TableName;
 /**
  * Removes the published events of one outbox. It never removes an event that is not published.
  *
- * <p>The data source's login must be a member of the outbox's housekeeper role, whose name {@code SELECT outbox_role('housekeeper')} returns. For a partitioned outbox it also needs the outbox's owner role. Rows are processed in batches, and each batch commits separately.
- * Immutable; several threads or processes may run it at once.
+ * <p>The data source's login must be a member of the outbox's housekeeper role, whose name {@code
+ * SELECT outbox_role('housekeeper')} returns. For a partitioned outbox it also needs the outbox's
+ * owner role. Rows are processed in batches, and each batch commits separately. Immutable; several
+ * threads or processes may run it at once.
  */
 public final class OutboxHousekeeping {
 
@@ -51,7 +53,9 @@ public final class OutboxHousekeeping {
   }
 
   /**
-   * Sets {@code published_at} of the retained rows that a CDC relay has delivered. That takes two calls: one notes which rows exist, and a later call marks them once the relay has delivered them. So call this method about once a minute.
+   * Sets {@code published_at} of the retained rows that a CDC relay has delivered. That takes two
+   * calls: one notes which rows exist, and a later call marks them once the relay has delivered
+   * them. So call this method about once a minute.
    *
    * @return the number of rows marked
    */

@@ -15,7 +15,8 @@ public enum OutboxMode {
   TRANSIENT("_write"),
 
   /**
-   * The row is inserted and stays until housekeeping removes it. Use this mode with a relay that polls the table, or with a CDC relay if you want to be able to publish past events again.
+   * The row is inserted and stays until housekeeping removes it. Use this mode with a relay that
+   * polls the table, or with a CDC relay if you want to be able to publish past events again.
    */
   RETAINED("_append"),
 

@@ -119,7 +119,10 @@ public final class OutboxProducer<K, V> implements Producer<K, V> {
           new KafkaException(
               "The stack has overflowed, and the transaction cannot commit. A send completes at once, so sending from its future or callback is a recursion. [Hint: send in a loop]",
               e);
-    } catch (Error e) { // If the send runs inside a future, the code that commits may never see the Error, so the commit must be prevented here.
+    } catch (
+        Error
+            e) { // If the send runs inside a future, the code that commits may never see the Error,
+      // so the commit must be prevented here.
       preventCommit(e);
       throw e;
     }

@@ -92,7 +92,9 @@ public final class OutboxWriter {
   }
 
   /**
-   * Returns a copy of this writer that, for some aggregates, skips the PostgreSQL advisory lock that {@link Builder#lockAggregates} takes. Use it in an inner transaction whose caller already holds those locks. If the inner transaction tried to take them, it would wait forever.
+   * Returns a copy of this writer that, for some aggregates, skips the PostgreSQL advisory lock
+   * that {@link Builder#lockAggregates} takes. Use it in an inner transaction whose caller already
+   * holds those locks. If the inner transaction tried to take them, it would wait forever.
    *
    * @param isHeld whether the caller holds the lock of the aggregate with this type and ID
    */
@@ -219,7 +221,8 @@ public final class OutboxWriter {
   public record Command(String sql, List<String[]> parameters) {}
 
   /**
-   * A validated event in the form in which a store without SQL keeps it. Its headers include the trace context.
+   * A validated event in the form in which a store without SQL keeps it. Its headers include the
+   * trace context.
    *
    * @param payload JSON text, which for a binary payload is a Base64 string
    * @param headers a JSON object
@@ -286,7 +289,9 @@ public final class OutboxWriter {
      * <p>This has Debezium's guarantees and no more: <b>an event is lost if no usable replication
      * slot exists until it is delivered</b>. Binary payloads, tombstones and explicit topics are
      * refused with {@link InvalidEventException}, and {@link #build} refuses {@link
-     * OutboxMode#WAL_MESSAGE}. A write to a full installation's own table fails. A write to an adopted table is accepted; that is a table of yours whose inserts a trigger forwards to a full installation.
+     * OutboxMode#WAL_MESSAGE}. A write to a full installation's own table fails. A write to an
+     * adopted table is accepted; that is a table of yours whose inserts a trigger forwards to a
+     * full installation.
      */
     public Builder oneTable() {
       isOneTable = true;
@@ -330,13 +335,18 @@ public final class OutboxWriter {
       return this;
     }
 
-    /** Uploads payloads above {@link #maxPayloadBytes} to the given store, such as S3, and publishes references to them instead. A payload may have up to 64 MiB. */
+    /**
+     * Uploads payloads above {@link #maxPayloadBytes} to the given store, such as S3, and publishes
+     * references to them instead. A payload may have up to 64 MiB.
+     */
     public Builder payloadStore(PayloadStore store) {
       return payloadStore(store, Integer.MAX_VALUE, PayloadReference.DEFAULT_MAX_BYTES);
     }
 
     /**
-     * Uploads large payloads while they are appended, and publishes references to them. Configure the payload store in the consumers first, because they need it to fetch these payloads. A rollback does not delete what was uploaded.
+     * Uploads large payloads while they are appended, and publishes references to them. Configure
+     * the payload store in the consumers first, because they need it to fetch these payloads. A
+     * rollback does not delete what was uploaded.
      *
      * @param thresholdBytes payloads above this or {@link #maxPayloadBytes} are uploaded
      * @param maxBytes larger payloads are rejected
@@ -361,7 +371,10 @@ public final class OutboxWriter {
     }
 
     /**
-     * Makes the writer reject an event that names its own topic, unless that topic is in the given list. Pass the value of the relay's setting {@code explicit.topics}. PostgreSQL does not need this, because its write functions check that list themselves. Other stores would accept such an event, and the relay would then park it.
+     * Makes the writer reject an event that names its own topic, unless that topic is in the given
+     * list. Pass the value of the relay's setting {@code explicit.topics}. PostgreSQL does not need
+     * this, because its write functions check that list themselves. Other stores would accept such
+     * an event, and the relay would then park it.
      *
      * @throws IllegalArgumentException if an entry is neither a name nor a pattern
      */
@@ -374,10 +387,12 @@ public final class OutboxWriter {
      * Takes the trace context from a supplier instead of OpenTelemetry. The supplier is called once
      * per call of the writer, on the calling thread, before anything is sent.
      *
-     * <p>Its values are added to the headers of each event, unless the caller has already set {@code traceparent}, {@code tracestate} or {@code baggage} on that event, in any letter case. The supplier cannot make an event fail. Without a valid {@code
-     * traceparent}, nothing is added. A {@code tracestate} or {@code baggage} that is invalid, or
-     * does not fit beside the other headers, is omitted. If the supplier throws, the exception is only logged. Each writer logs
-     * at most one warning, which contains no values.
+     * <p>Its values are added to the headers of each event, unless the caller has already set
+     * {@code traceparent}, {@code tracestate} or {@code baggage} on that event, in any letter case.
+     * The supplier cannot make an event fail. Without a valid {@code traceparent}, nothing is
+     * added. A {@code tracestate} or {@code baggage} that is invalid, or does not fit beside the
+     * other headers, is omitted. If the supplier throws, the exception is only logged. Each writer
+     * logs at most one warning, which contains no values.
      *
      * @param supplier gives {@code traceparent}, {@code tracestate} and {@code baggage} as W3C
      *     defines them; an empty map when there is no context

@@ -13,7 +13,9 @@ public interface PayloadSerializer {
    * The text of exactly one JSON value.
    *
    * @param payload never null
-   * @throws Exception if the object can't be serialised. The exception's message may contain payload data, so the resulting {@link InvalidEventException} names only the exception's type
+   * @throws Exception if the object can't be serialised. The exception's message may contain
+   *     payload data, so the resulting {@link InvalidEventException} names only the exception's
+   *     type
    */
   String toJson(Object payload) throws Exception;
 }

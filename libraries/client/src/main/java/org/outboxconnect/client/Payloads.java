@@ -44,7 +44,9 @@ final class Payloads {
     required(payload);
     requireNonNull(serializer, "serializer");
     return (topic, headers) -> {
-      Map<String, String> changed = new LinkedHashMap<>(headers); // The serializer gets a copy, because it may keep a reference to the map.
+      Map<String, String> changed =
+          new LinkedHashMap<>(
+              headers); // The serializer gets a copy, because it may keep a reference to the map.
       byte[] bytes = toBytes(payload, serializer, topic, changed);
       if (changed.containsKey(null) || changed.containsValue(null)) {
         throw refused(
@@ -80,7 +82,9 @@ final class Payloads {
           "make the serializer return bytes; to publish a null value, call tombstone()",
           null);
     }
-    return bytes.clone(); // Copy the array, because it may be the caller's payload itself, or a buffer that the serializer reuses.
+    return bytes
+        .clone(); // Copy the array, because it may be the caller's payload itself, or a buffer that
+    // the serializer reuses.
   }
 
   /**
@@ -116,12 +120,14 @@ final class Payloads {
         if (failure.unsupportedType() == null) {
           throw failed(payload, failure, e);
         }
-        // This serializer does not support a type in the payload, so try the next one. For example, Jackson 2 may be on the class path only for another library, without its java.time
+        // This serializer does not support a type in the payload, so try the next one. For example,
+        // Jackson 2 may be on the class path only for another library, without its java.time
         // module.
         unsupported = unsupported == null ? unsupported(payload, failure) : unsupported;
         continue;
       }
-      if (json == null) { // The application's serializer can return null, although the interface declares a non-null result.
+      if (json == null) { // The application's serializer can return null, although the interface
+        // declares a non-null result.
         throw refused(
             payload,
             "was serialized to null",

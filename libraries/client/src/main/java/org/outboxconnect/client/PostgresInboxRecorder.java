@@ -29,7 +29,10 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs. The CTE needs_key inserts no rows, but fails if the table lacks its primary key. The CTE is needed because the function inbox_record, as migration V5 defines it, would not notice a missing key. That function first tries an insert without ON CONFLICT, at the cost of
+  // Records a list of IDs. The CTE needs_key inserts no rows, but fails if the table lacks its
+  // primary key. The CTE is needed because the function inbox_record, as migration V5 defines it,
+  // would not notice a missing key. That function first tries an insert without ON CONFLICT, at the
+  // cost of
   // one subtransaction per call and of dead rows for the IDs that sort before the first duplicate.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
@@ -72,7 +75,8 @@ final class PostgresInboxRecorder implements InboxRecorder {
    * Makes the transaction write WAL, so that its commit waits for a flush. The row that made a
    * message a duplicate may be visible but not yet flushed or replicated, and a commit waits for
    * that only if its transaction wrote WAL. An insert that is rolled back writes WAL and needs no
-   * further privilege. {@link #insertAll} does not need this method: for a duplicate, the first insert of the function {@code inbox_record} fails, which has the same effect.
+   * further privilege. {@link #insertAll} does not need this method: for a duplicate, the first
+   * insert of the function {@code inbox_record} fails, which has the same effect.
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();
@@ -80,7 +84,11 @@ final class PostgresInboxRecorder implements InboxRecorder {
     try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
       statement.setString(1, consumer);
       statement.setObject(
-          2, new UUID(messageId.getMostSignificantBits(), random)); // Keeping the high bits of the ID puts the row in the message's partition, if the inbox is partitioned.
+          2,
+          new UUID(
+              messageId.getMostSignificantBits(),
+              random)); // Keeping the high bits of the ID puts the row in the message's partition,
+      // if the inbox is partitioned.
       statement.executeUpdate();
     }
     savepoint.rollBack();
@@ -94,7 +102,10 @@ final class PostgresInboxRecorder implements InboxRecorder {
     if (ids.isEmpty()) {
       return List.of();
     }
-    Set<UUID> fresh = new LinkedHashSet<>(ids); // Keep the order of the IDs. They are mostly sorted already, which makes the server's work cheaper.
+    Set<UUID> fresh =
+        new LinkedHashSet<>(
+            ids); // Keep the order of the IDs. They are mostly sorted already, which makes the
+    // server's work cheaper.
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
       statement.setString(1, consumer);
       statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
@@ -104,7 +115,10 @@ final class PostgresInboxRecorder implements InboxRecorder {
         if (duplicates.length == 0) {
           checks.verify(connection, row, what);
         } else {
-          checks.check(connection, what); // Check the table's indexes, because inbox_record reports a conflict on any unique index as a duplicate.
+          checks.check(
+              connection,
+              what); // Check the table's indexes, because inbox_record reports a conflict on any
+          // unique index as a duplicate.
         }
         for (Object duplicate : duplicates) {
           fresh.remove((UUID) duplicate);

@@ -51,7 +51,10 @@ final class ProducedEvent {
   }
 
   /**
-   * Returns the headers as a JSON array. It omits the headers that hold an event ID or that identify a replay, in which past events are published again. An application copies those headers when it forwards a consumed record. With those headers, consumers would skip the new record as a duplicate.
+   * Returns the headers as a JSON array. It omits the headers that hold an event ID or that
+   * identify a replay, in which past events are published again. An application copies those
+   * headers when it forwards a consumed record. With those headers, consumers would skip the new
+   * record as a duplicate.
    */
   private static String toJson(Headers headers, boolean keepsId) {
     Header formerId = keepsId ? null : headers.lastHeader(HeaderNames.EVENT_ID);

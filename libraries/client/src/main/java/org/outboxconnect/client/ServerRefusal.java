@@ -12,8 +12,8 @@ import org.outboxconnect.client.internal.jdbc.ServerError;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
- * Translates a server error into an exception that says what to do. Neither that exception nor its causes
- * contain the row values that the server quotes.
+ * Translates a server error into an exception that says what to do. Neither that exception nor its
+ * causes contain the row values that the server quotes.
  */
 final class ServerRefusal {
 
@@ -73,7 +73,8 @@ final class ServerRefusal {
         return refusal.unsupportedTopic(i, topic, isUnsupported);
       }
     }
-    // Match the text of the error. That is safe because the outbox's SQL functions raise this message, so the server does not translate it. The SQLSTATE is not enough,
+    // Match the text of the error. That is safe because the outbox's SQL functions raise this
+    // message, so the server does not translate it. The SQLSTATE is not enough,
     // because 0A000 has other causes too.
     if (firstBinary != NO_EVENT && refusal.is("0A000", "does not accept binary payloads")) {
       return refusal.unsupportedPayload(

@@ -13,8 +13,9 @@ import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Checks an outbox or inbox table on a database other than PostgreSQL. It refuses a table or server that cannot keep the delivery guarantees, such as a table without transactions, and logs each lesser risk once. It
- * checks each database on first use and every ten seconds. Thread-safe.
+ * Checks an outbox or inbox table on a database other than PostgreSQL. It refuses a table or server
+ * that cannot keep the delivery guarantees, such as a table without transactions, and logs each
+ * lesser risk once. It checks each database on first use and every ten seconds. Thread-safe.
  */
 final class SqlChecks {
 
@@ -25,7 +26,10 @@ final class SqlChecks {
   private final Set<Finding> reported = ConcurrentHashMap.newKeySet();
   private volatile long expiresAt = System.nanoTime();
 
-  /** An additional check that the caller supplies. It runs after the built-in checks have passed, and may write to the table. */
+  /**
+   * An additional check that the caller supplies. It runs after the built-in checks have passed,
+   * and may write to the table.
+   */
   interface Probe {
     void run() throws SQLException;
   }
@@ -40,7 +44,12 @@ final class SqlChecks {
       return;
     }
     for (Finding finding : sql.dialect().check(sql.connection(), List.of(table.toString()))) {
-      if (finding.rule().equals(Sql.READ_ONLY_RULE)) { // The server is read-only. Fail here instead of leaving that to the insert, because an administrator's insert would still succeed.
+      if (finding
+          .rule()
+          .equals(
+              Sql.READ_ONLY_RULE)) { // The server is read-only. Fail here instead of leaving that
+        // to the insert, because an administrator's insert would
+        // still succeed.
         throw new SQLException(finding.problem(), SqlFailure.READ_ONLY.sqlState());
       } else if (finding.isError()) {
         throw SqlRefusal.refuse(sql.connection(), what, finding.message());

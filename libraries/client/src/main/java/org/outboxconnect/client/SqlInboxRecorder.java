@@ -37,7 +37,8 @@ final class SqlInboxRecorder implements InboxRecorder {
     try {
       Table inbox = schema.table();
       Set<UUID> fresh = new HashSet<>();
-      // Sort the IDs, so that transactions with overlapping lists lock their rows in the same order.
+      // Sort the IDs, so that transactions with overlapping lists lock their rows in the same
+      // order.
       for (UUID id :
           ids.stream().sorted(Comparator.comparing(UUID::toString)).distinct().toList()) {
         checks.requireSound(sql, inbox, what, () -> requireKey(sql, inbox, what));
@@ -57,7 +58,10 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Inserts a single row, and returns whether it was new. Rows are not batched, because InnoDB would then have to undo inserts, either for a later duplicate in the statement or for a savepoint. An undone insert locks the gap in the index until the handler commits, and other consumers would wait for that lock.
+   * Inserts a single row, and returns whether it was new. Rows are not batched, because InnoDB
+   * would then have to undo inserts, either for a later duplicate in the statement or for a
+   * savepoint. An undone insert locks the gap in the index until the handler commits, and other
+   * consumers would wait for that lock.
    */
   private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
     return sql.insertIfAbsent(
@@ -76,8 +80,8 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Refuses a table whose unique key misses a duplicate, or treats different rows as duplicates. This method inserts test rows instead
-   * of reading the catalog, which differs on every database.
+   * Refuses a table whose unique key misses a duplicate, or treats different rows as duplicates.
+   * This method inserts test rows instead of reading the catalog, which differs on every database.
    */
   private static void requireKey(Sql sql, Table inbox, String what) throws SQLException {
     UUID id = UUID.randomUUID();

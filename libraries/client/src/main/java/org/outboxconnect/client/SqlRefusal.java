@@ -16,7 +16,11 @@ final class SqlRefusal {
   private SqlRefusal() {}
 
   /**
-   * Rolls back, and returns a sentence for the error message that says what has happened to the transaction. This also works on the {@link HandlerConnection} of an inbox handler, which normally rejects a rollback. If the rollback is refused, as in a JTA transaction, this aborts the connection so that the commit fails. It aborts the driver's own connection, because a pool may ignore {@code abort}.
+   * Rolls back, and returns a sentence for the error message that says what has happened to the
+   * transaction. This also works on the {@link HandlerConnection} of an inbox handler, which
+   * normally rejects a rollback. If the rollback is refused, as in a JTA transaction, this aborts
+   * the connection so that the commit fails. It aborts the driver's own connection, because a pool
+   * may ignore {@code abort}.
    */
   static String rollBack(Connection connection) {
     Connection unguarded = HandlerConnection.unguarded(connection);
@@ -46,7 +50,10 @@ final class SqlRefusal {
     }
   }
 
-  /** Rolls back, and returns an exception that reports the problem. The text {@code problem} must already end with its {@code [Hint: ...]}. */
+  /**
+   * Rolls back, and returns an exception that reports the problem. The text {@code problem} must
+   * already end with its {@code [Hint: ...]}.
+   */
   static OutboxException refuse(Connection connection, String what, String problem) {
     String outcome = rollBack(connection);
     return new OutboxException("%s Cannot %s: %s".formatted(outcome, what, problem), null);
@@ -59,7 +66,9 @@ final class SqlRefusal {
    * @throws OutboxException if a subclass of that exception describes the failure more specifically
    */
   static SQLException explain(Connection connection, SQLException e, String what) {
-    if (Sql.isStreaming(e)) { // Do not roll back. While a result is streaming, the driver would refuse the rollback too, and rollBack would then abort the connection.
+    if (Sql.isStreaming(
+        e)) { // Do not roll back. While a result is streaming, the driver would refuse the rollback
+      // too, and rollBack would then abort the connection.
       throw new UnusableConnectionException(
           "Cannot %s: the connection is streaming a result, and MySQL's driver allows no other statement meanwhile. Nothing was sent. [Hint: add useCursorFetch=true to the JDBC URL and use a positive fetch size, or read in pages]"
               .formatted(what),

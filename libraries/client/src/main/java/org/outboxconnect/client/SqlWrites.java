@@ -15,7 +15,10 @@ final class SqlWrites {
 
   private static final int MAX_ROWS = 250;
 
-  /** A multi-row INSERT is sent as soon as its values have this many characters. The event that reaches the limit is still included, as the statement's last row. */
+  /**
+   * A multi-row INSERT is sent as soon as its values have this many characters. The event that
+   * reaches the limit is still included, as the statement's last row.
+   */
   private static final int MAX_CHARACTERS = 250_000;
 
   private final String name;
@@ -61,7 +64,8 @@ final class SqlWrites {
     }
     Table table = parsed == null ? Table.outbox(name) : parsed;
     parsed = table;
-    // Check the table before the insert, because a table that does not support transactions would keep the row despite a rollback.
+    // Check the table before the insert, because a table that does not support transactions would
+    // keep the row despite a rollback.
     checks.requireSound(sql, table, what, () -> {});
     List<String[]> arrays = columns.arrays();
     List<String> values = new ArrayList<>();

@@ -4,8 +4,8 @@ import java.sql.SQLException;
 
 /**
  * The outbox does not accept binary payloads, tombstones or an explicit topic, because its schema
- * is too old or its relay has not declared that it can publish them. An explicit topic is a topic that the event names itself. The transaction is aborted; the
- * caller must roll back.
+ * is too old or its relay has not declared that it can publish them. An explicit topic is a topic
+ * that the event names itself. The transaction is aborted; the caller must roll back.
  */
 public final class UnsupportedPayloadException extends OutboxException {
 

@@ -10,7 +10,9 @@ import org.outboxconnect.client.OutboxWriter.Command;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
- * The statements that one call of {@link OutboxWriter} runs on PostgreSQL. If the writer locks aggregates, the first statement takes an advisory lock on the aggregate of each event. The other statements write the events.
+ * The statements that one call of {@link OutboxWriter} runs on PostgreSQL. If the writer locks
+ * aggregates, the first statement takes an advisory lock on the aggregate of each event. The other
+ * statements write the events.
  */
 final class WriteStatements {
 

@@ -22,7 +22,8 @@ import org.outboxconnect.relay.store.StoreSettings;
  * Polls an outbox and publishes its events to Kafka, on a thread of its own. Any number of
  * instances can run: they share the outbox, and take over from each other. Thread-safe.
  *
- * <p>Once started, it retries every failure until it is closed. While events cannot be published, {@link #health} reports the reason.
+ * <p>Once started, it retries every failure until it is closed. While events cannot be published,
+ * {@link #health} reports the reason.
  */
 public final class OutboxRelay implements AutoCloseable {
 
@@ -50,7 +51,8 @@ public final class OutboxRelay implements AutoCloseable {
   /**
    * Stops the relay. It leaves its buckets to the other instances, after waiting up to 3 seconds
    * for events in flight. The last instance first publishes the waiting events, for up to {@link
-   * Builder#drainTimeout}, and warns about the rest. With the default timeout, this method returns within 10 seconds if the database or Kafka hangs.
+   * Builder#drainTimeout}, and warns about the rest. With the default timeout, this method returns
+   * within 10 seconds if the database or Kafka hangs.
    */
   @Override
   public void close() {
@@ -74,7 +76,10 @@ public final class OutboxRelay implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Sets the application's data source. On PostgreSQL with HikariCP, the relay opens its own connection outside the pool, with the pool's settings. On PostgreSQL with any other pool, it borrows one connection and never returns it. On other databases it borrows connections only briefly.
+     * Sets the application's data source. On PostgreSQL with HikariCP, the relay opens its own
+     * connection outside the pool, with the pool's settings. On PostgreSQL with any other pool, it
+     * borrows one connection and never returns it. On other databases it borrows connections only
+     * briefly.
      */
     public Builder dataSource(DataSource dataSource) {
       this.dataSource = requireNonNull(dataSource, "dataSource");
@@ -95,7 +100,9 @@ public final class OutboxRelay implements AutoCloseable {
     }
 
     /**
-     * Adds producer settings, such as {@code bootstrap.servers}, TLS, SASL and compression. The relay overrides any setting that affects the delivery guarantee, the order of the records or their serialized bytes.
+     * Adds producer settings, such as {@code bootstrap.servers}, TLS, SASL and compression. The
+     * relay overrides any setting that affects the delivery guarantee, the order of the records or
+     * their serialized bytes.
      */
     public Builder kafka(Map<String, ?> producerSettings) {
       kafka.putAll(producerSettings);
@@ -115,8 +122,8 @@ public final class OutboxRelay implements AutoCloseable {
 
     /**
      * Sets how long {@link OutboxRelay#close} publishes waiting events if no other relay runs; 10
-     * seconds by default. The relay gives up earlier if the database or Kafka fails, or if it makes no progress for half that
-     * time or 5 seconds, whichever is longer.
+     * seconds by default. The relay gives up earlier if the database or Kafka fails, or if it makes
+     * no progress for half that time or 5 seconds, whichever is longer.
      */
     public Builder drainTimeout(Duration timeout) {
       if (timeout.isNegative() || timeout.toDays() > 0) {
@@ -127,7 +134,10 @@ public final class OutboxRelay implements AutoCloseable {
       return this;
     }
 
-    /** Sets a relay setting, such as {@code table} or {@code topic.pattern}. The keys are those of the polling connector's configuration. */
+    /**
+     * Sets a relay setting, such as {@code table} or {@code topic.pattern}. The keys are those of
+     * the polling connector's configuration.
+     */
     public Builder setting(String key, String value) {
       settings.put(requireNonNull(key, "key"), requireNonNull(value, "value"));
       return this;

@@ -20,7 +20,9 @@ public interface RelayListener {
   /** An event was parked, and waits for an operator. */
   default void onParked() {}
 
-  /** A database session was opened. Every call after the first means that the relay has reconnected. */
+  /**
+   * A database session was opened. Every call after the first means that the relay has reconnected.
+   */
   default void onSessionOpened() {}
 
   /** The outbox was polled. */

@@ -181,7 +181,10 @@ final class ChainRules {
     }
   }
 
-  /** Whether the predicate is a {@code TopicNameMatches} whose pattern cannot match any topic that starts with the connector's {@code topic.prefix}. Such a predicate never selects an event. */
+  /**
+   * Whether the predicate is a {@code TopicNameMatches} whose pattern cannot match any topic that
+   * starts with the connector's {@code topic.prefix}. Such a predicate never selects an event.
+   */
   private static boolean missesPrefix(Setup setup, Plugin predicate) {
     String pattern = setup.value(predicate.key("pattern"));
     String prefix = setup.value("topic.prefix");
@@ -236,7 +239,8 @@ final class ChainRules {
                   + (setup.isOneTable() ? "outbox-one-table.json" : "outbox-cdc.json")));
     } else if (setup.usesOurSchema()) {
       Map<String, String> chain = new HashMap<>(setup.config);
-      // Leave the setting on.violation out of this validation, because a separate rule, named "cannot-park", checks that setting.
+      // Leave the setting on.violation out of this validation, because a separate rule, named
+      // "cannot-park", checks that setting.
       chain.remove(setup.model.ruleKey("on.violation"));
       setup.rejected("chain-order", CdcValidation.validateChain(chain));
       if (setup.model.transform("OutboxHeaders").isEmpty()) {

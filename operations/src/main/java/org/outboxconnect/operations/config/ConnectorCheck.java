@@ -41,12 +41,15 @@ public final class ConnectorCheck {
   }
 
   /**
-   * Checks that several connectors do not share something that each needs for itself, such as a replication slot, and that one database server can serve them all. It does not repeat the checks of the {@code check} methods.
+   * Checks that several connectors do not share something that each needs for itself, such as a
+   * replication slot, and that one database server can serve them all. It does not repeat the
+   * checks of the {@code check} methods.
    *
    * @param connectorJsons text of each connector by the name of its file, in any order
    * @param server the limits of the server, if they are known
    * @return what was found; empty if all is well
-   * @throws UnreadableConnectorException if a text is not a JSON object; the exception's message names the file
+   * @throws UnreadableConnectorException if a text is not a JSON object; the exception's message
+   *     names the file
    */
   public static List<Finding> checkTogether(
       Map<String, String> connectorJsons, Optional<ServerLimits> server) {
@@ -79,7 +82,9 @@ public final class ConnectorCheck {
   }
 
   private static void checkRelay(Setup setup) {
-    ChainRules.check(setup); // This check also adds the default settings of the SMT OutboxGuard to the setup. It runs first, because later rules read them.
+    ChainRules.check(
+        setup); // This check also adds the default settings of the SMT OutboxGuard to the setup. It
+    // runs first, because later rules read them.
     RouterRules.check(setup);
     if (setup.kind != Kind.POLLING) {
       FilterRules.check(setup);
@@ -91,6 +96,7 @@ public final class ConnectorCheck {
     if (setup.worker.isPresent()) {
       WorkerRules.check(setup);
     }
-    KeyRules.checkConnector(setup); // This check runs last, because it skips the keys that already have an error.
+    KeyRules.checkConnector(
+        setup); // This check runs last, because it skips the keys that already have an error.
   }
 }

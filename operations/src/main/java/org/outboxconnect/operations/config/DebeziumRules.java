@@ -16,7 +16,10 @@ final class DebeziumRules {
   private static final long MAX_HEARTBEAT_MILLIS = 20_000;
 
   /**
-   * The longest heartbeat interval that the one-table setup may have without a warning. An idle slot advances only after a heartbeat and the worker's next offset flush. This interval plus the default flush interval is less than three minutes, after which the monitor reports a slot that has not advanced.
+   * The longest heartbeat interval that the one-table setup may have without a warning. An idle
+   * slot advances only after a heartbeat and the worker's next offset flush. This interval plus the
+   * default flush interval is less than three minutes, after which the monitor reports a slot that
+   * has not advanced.
    */
   private static final long MAX_ONE_TABLE_HEARTBEAT_MILLIS = 60_000;
 

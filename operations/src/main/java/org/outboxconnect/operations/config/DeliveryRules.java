@@ -103,7 +103,8 @@ final class DeliveryRules {
   }
 
   /**
-   * Returns the simple class name of a converter without the word {@code Converter}, such as {@code Json}. If the connector does not set this converter, the worker's converter is used.
+   * Returns the simple class name of a converter without the word {@code Converter}, such as {@code
+   * Json}. If the connector does not set this converter, the worker's converter is used.
    */
   private String converter(String key) {
     return (setup.has(key) ? setup.value(key) : setup.ofWorker(key))
@@ -181,7 +182,11 @@ final class DeliveryRules {
     }
   }
 
-  /** Returns the key under which to report a producer setting. That is the worker's {@code producer.*} key if only the worker sets it, and the connector's {@code producer.override.*} key in all other cases. */
+  /**
+   * Returns the key under which to report a producer setting. That is the worker's {@code
+   * producer.*} key if only the worker sets it, and the connector's {@code producer.override.*} key
+   * in all other cases.
+   */
   private String producerKey(String name) {
     return setup.has(OVERRIDE + name) || setup.ofWorker("producer." + name).isEmpty()
         ? OVERRIDE + name

@@ -13,7 +13,8 @@ import org.outboxconnect.contract.internal.connector.Plugin;
 
 /**
  * Checks Debezium's table and column filters. A connector file does not say which table is the
- * outbox, so the rules assume that the tables named in {@code table.include.list} are outboxes. If that list names no table, they assume {@code public.outbox}.
+ * outbox, so the rules assume that the tables named in {@code table.include.list} are outboxes. If
+ * that list names no table, they assume {@code public.outbox}.
  */
 final class FilterRules {
 
@@ -98,7 +99,9 @@ final class FilterRules {
             .isPresent();
     String heartbeats = "public.outbox_heartbeat";
     if (setup.isOneTable()) {
-      // Require a table filter only if Debezium creates the publication. If the SQL script of the one-table setup has created the publication, it contains only the outbox table, so no filter is needed.
+      // Require a table filter only if Debezium creates the publication. If the SQL script of the
+      // one-table setup has created the publication, it contains only the outbox table, so no
+      // filter is needed.
       if (!filtered && setup.isNot("publication.autocreate.mode", "disabled|no_tables")) {
         setup.error(
             "tables-not-limited",

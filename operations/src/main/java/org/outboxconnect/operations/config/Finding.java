@@ -7,7 +7,8 @@ import java.util.Objects;
  *
  * @param rule stable name of the rule, as listed in docs/reference/connector-check.md
  * @param severity whether the problem is an error or a warning
- * @param key the setting concerned. If the problem involves an SMT chain or several files, this is the setting to look at first.
+ * @param key the setting concerned. If the problem involves an SMT chain or several files, this is
+ *     the setting to look at first.
  * @param message the setting, what was found there, and the effect
  * @param hint what to do
  */

@@ -34,7 +34,8 @@ final class KeyRules {
           "column.blacklist", "column.exclude.list");
 
   /**
-   * The keys that locate the database. The polling connector requires either {@code database.url}, or all of the other three keys.
+   * The keys that locate the database. The polling connector requires either {@code database.url},
+   * or all of the other three keys.
    */
   private static final Set<String> ADDRESS_KEYS =
       Set.of("database.hostname", "database.dbname", "database.user", "database.url");
@@ -144,7 +145,8 @@ final class KeyRules {
 
   /**
    * Reports misspelt and renamed keys. A misspelt Debezium key is an error for {@code
-   * OutboxCdcSource}, which rejects it. For Debezium's own connector it is only a warning, and the other rules check the default value that applies instead.
+   * OutboxCdcSource}, which rejects it. For Debezium's own connector it is only a warning, and the
+   * other rules check the default value that applies instead.
    */
   private static void checkSpelling(Setup setup) {
     UnknownKeys.misspelt(DEBEZIUM_KEYS, setup.config.keySet())

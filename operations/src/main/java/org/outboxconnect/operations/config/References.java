@@ -17,7 +17,8 @@ final class References {
    * One reference to a config provider.
    *
    * @param provider name of the provider
-   * @param path the part between the provider and the key, such as a file name; empty if the reference has no such part, as for an environment variable
+   * @param path the part between the provider and the key, such as a file name; empty if the
+   *     reference has no such part, as for an environment variable
    * @param key the last part
    */
   record Reference(String provider, String path, String key) {}

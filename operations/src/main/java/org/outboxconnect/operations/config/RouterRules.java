@@ -199,7 +199,9 @@ final class RouterRules {
     }
     String topic;
     try {
-      // Compute the topic of a sample aggregate type. The appended "|" makes the expression match even if the configured expression does not match the sample. The replacement is therefore always evaluated, and it throws if it refers to a group that does not exist.
+      // Compute the topic of a sample aggregate type. The appended "|" makes the expression match
+      // even if the configured expression does not match the sample. The replacement is therefore
+      // always evaluated, and it throws if it refers to a group that does not exist.
       topic = Pattern.compile(value(REGEX) + "|").matcher("order").replaceFirst(value(REPLACEMENT));
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       setup.error(

@@ -34,7 +34,10 @@ final class Secrets {
   }
 
   /**
-   * Whether the value contains the secret itself instead of a reference to it. A reference is a placeholder that a Kafka Connect config provider resolves. In a JAAS configuration, only the password and secret options are examined, because the configuration may combine a literal user name with a reference to the password.
+   * Whether the value contains the secret itself instead of a reference to it. A reference is a
+   * placeholder that a Kafka Connect config provider resolves. In a JAAS configuration, only the
+   * password and secret options are examined, because the configuration may combine a literal user
+   * name with a reference to the password.
    */
   static boolean isPlain(String key, String value) {
     if (value.isBlank()) {

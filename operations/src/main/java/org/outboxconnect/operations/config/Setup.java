@@ -16,7 +16,10 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
-/** The settings of the connector that is being checked, and the findings so far. The rule classes of this package read the settings from this object and report their findings to it. */
+/**
+ * The settings of the connector that is being checked, and the findings so far. The rule classes of
+ * this package read the settings from this object and report their findings to it.
+ */
 final class Setup {
 
   /**
@@ -77,7 +80,10 @@ final class Setup {
     defaults.put(key, value);
   }
 
-  /** Whether the connector is known to use this project's outbox table and record format. If it is not, no rule may assume that table or that format. */
+  /**
+   * Whether the connector is known to use this project's outbox table and record format. If it is
+   * not, no rule may assume that table or that format.
+   */
   boolean usesOurSchema() {
     return kind != Kind.DEBEZIUM
         || config.values().stream()
@@ -91,7 +97,10 @@ final class Setup {
 
   /**
    * Whether the connector belongs to the one-table setup: it uses {@code PostgresConnector} with
-   * our SMTs, and nothing of the full installation. The heartbeat query of the one-table setup is recognized by the text {@code 'outbox-heartbeat'}. A connector without that query counts as one-table only if it also has no table filter. A filter suggests the full installation, which needs a filter to exclude its heartbeat table.
+   * our SMTs, and nothing of the full installation. The heartbeat query of the one-table setup is
+   * recognized by the text {@code 'outbox-heartbeat'}. A connector without that query counts as
+   * one-table only if it also has no table filter. A filter suggests the full installation, which
+   * needs a filter to exclude its heartbeat table.
    */
   boolean isOneTable() {
     String heartbeat = config.getOrDefault("heartbeat.action.query", "");
@@ -151,7 +160,10 @@ final class Setup {
     }
   }
 
-  /** Returns a property of the Connect worker. The result is empty if the property is unknown, or if a config provider supplies it. */
+  /**
+   * Returns a property of the Connect worker. The result is empty if the property is unknown, or if
+   * a config provider supplies it.
+   */
   String ofWorker(String key) {
     String value = worker.orElse(Map.of()).getOrDefault(key, "").strip();
     return ConnectorModel.isReference(value) ? "" : value;

@@ -83,7 +83,10 @@ final class Together {
   }
 
   /**
-   * Returns a text by which connectors are compared: the value of {@code key}, followed by the values of the {@code scope} keys. The scope is where the value must be unique. For example, a slot name must be unique only among the connectors with the same host and port. Equal references to config providers count as equal values.
+   * Returns a text by which connectors are compared: the value of {@code key}, followed by the
+   * values of the {@code scope} keys. The scope is where the value must be unique. For example, a
+   * slot name must be unique only among the connectors with the same host and port. Equal
+   * references to config providers count as equal values.
    */
   private static String on(Setup setup, String key, String... scope) {
     Function<String, String> value =

@@ -8,7 +8,11 @@ import org.outboxconnect.contract.internal.connector.Plugin;
 /** Checks the settings of the topics that Connect creates. */
 final class TopicRules {
 
-  /** The number of bytes that Kafka's record batch and produce request add to an event. The SMT {@code OutboxGuard} does not count them when it checks an event's size, so Kafka's limits must exceed the SMT's limit by at least this much. */
+  /**
+   * The number of bytes that Kafka's record batch and produce request add to an event. The SMT
+   * {@code OutboxGuard} does not count them when it checks an event's size, so Kafka's limits must
+   * exceed the SMT's limit by at least this much.
+   */
   private static final long OVERHEAD = 4_096;
 
   private TopicRules() {}

@@ -74,7 +74,8 @@ public final class Outboxctl extends RootCommand {
       return;
     }
     Locale.setDefault(Locale.ROOT);
-    // Turn off the logs of the libraries, because the commands report failures themselves. A user can turn the logs back on with -D options.
+    // Turn off the logs of the libraries, because the commands report failures themselves. A user
+    // can turn the logs back on with -D options.
     System.getProperties().putIfAbsent("org.slf4j.simpleLogger.defaultLogLevel", "off");
     if (System.getProperty("java.util.logging.config.file") == null) {
       LogManager.getLogManager().reset();

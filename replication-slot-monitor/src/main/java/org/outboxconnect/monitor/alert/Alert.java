@@ -13,7 +13,9 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. Even if the finding keeps changing back and forth, each kind of finding and each escalation causes only one notification per repeat interval.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. Even
+ * if the finding keeps changing back and forth, each kind of finding and each escalation causes
+ * only one notification per repeat interval.
  */
 final class Alert {
 
@@ -21,7 +23,8 @@ final class Alert {
   static final int POLLS_TO_FIRE = 2;
 
   /**
-   * How long an outbox may have no relay before its alert fires. A service with an embedded relay restarts in less time, so a restart raises no alert.
+   * How long an outbox may have no relay before its alert fires. A service with an embedded relay
+   * restarts in less time, so a restart raises no alert.
    */
   private static final Duration RELAY_RESTART = Duration.ofMinutes(1);
 
@@ -29,7 +32,9 @@ final class Alert {
   static final int POLLS_TO_RESOLVE = 3;
 
   /**
-   * The kinds of finding that fire on the first poll. Waiting for a second poll is unnecessary, because each of them either never clears by itself or is reported only after its condition has lasted for some time.
+   * The kinds of finding that fire on the first poll. Waiting for a second poll is unnecessary,
+   * because each of them either never clears by itself or is reported only after its condition has
+   * lasted for some time.
    */
   private static final Set<FindingKind> IMMEDIATE =
       Set.of(
@@ -82,7 +87,10 @@ final class Alert {
     return over && isFiring() ? Optional.of(message(Reason.RESOLVED, at)) : Optional.empty();
   }
 
-  /** Repeats the notification if it is due, after a poll that could not tell whether this alert still applies, such as a poll of another server. */
+  /**
+   * Repeats the notification if it is due, after a poll that could not tell whether this alert
+   * still applies, such as a poll of another server.
+   */
   Optional<AlertMessage> passTime(Instant at) {
     return isRepeatDue(at) ? Optional.of(nextMessage(Reason.REPEATED, at)) : Optional.empty();
   }

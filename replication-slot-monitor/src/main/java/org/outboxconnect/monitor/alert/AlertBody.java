@@ -37,7 +37,8 @@ final class AlertBody {
       }
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // Unreachable, because writing to a StringWriter cannot fail.
+      throw new UncheckedIOException(
+          e); // Unreachable, because writing to a StringWriter cannot fail.
     }
     return text.toString();
   }

@@ -13,17 +13,21 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Logs findings and posts them to webhooks; docs/operations/monitoring.md describes when a finding becomes an alert.
+ * Logs findings and posts them to webhooks; docs/operations/monitoring.md describes when a finding
+ * becomes an alert.
  *
  * <p>A failed delivery is retried with backoff until a newer message of the same alert replaces it.
- * Each webhook has its own daemon thread, so that an unresponsive webhook delays nothing else. Thread-safe.
+ * Each webhook has its own daemon thread, so that an unresponsive webhook delays nothing else.
+ * Thread-safe.
  */
 public final class Alerts implements AutoCloseable {
 
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   /**
-   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. A webhook can then leave the alerts about a slot's remaining room for WAL to Prometheus. The time is longer than the usual scrape intervals.
+   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. A
+   * webhook can then leave the alerts about a slot's remaining room for WAL to Prometheus. The time
+   * is longer than the usual scrape intervals.
    */
   private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
 
@@ -49,7 +53,8 @@ public final class Alerts implements AutoCloseable {
   }
 
   /**
-   * Creates alerts that link to the monitor's runbooks, with the given thresholds for the {@link HeadroomAlerts}, which warn that a slot is running out of room for WAL.
+   * Creates alerts that link to the monitor's runbooks, with the given thresholds for the {@link
+   * HeadroomAlerts}, which warn that a slot is running out of room for WAL.
    */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock, URI monitor, Thresholds limits) {
     this(webhooks, clock, BACKOFF, monitor, limits);
@@ -69,7 +74,10 @@ public final class Alerts implements AutoCloseable {
             .toList();
   }
 
-  /** Registers the metrics that count deliveries, failed deliveries and firing alerts. Call it only once for each registry. */
+  /**
+   * Registers the metrics that count deliveries, failed deliveries and firing alerts. Call it only
+   * once for each registry.
+   */
   public void registerIn(PrometheusRegistry registry) {
     metrics.register(registry, webhooks, () -> scrapedAt = clock.instant());
   }

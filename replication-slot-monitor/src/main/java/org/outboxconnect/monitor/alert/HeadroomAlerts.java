@@ -23,8 +23,10 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Raises the three alerts about a slot's headroom, which is the WAL that can still be written before the slot is invalidated or the disk is full. Each alert fires after the same waiting time as its Prometheus rule. These alerts are not part of the monitor's status, so they change neither the metrics nor the exit code of {@code check}. Not
- * thread-safe.
+ * Raises the three alerts about a slot's headroom, which is the WAL that can still be written
+ * before the slot is invalidated or the disk is full. Each alert fires after the same waiting time
+ * as its Prometheus rule. These alerts are not part of the monitor's status, so they change neither
+ * the metrics nor the exit code of {@code check}. Not thread-safe.
  */
 final class HeadroomAlerts {
 

@@ -20,7 +20,10 @@ record PollResult(Instant at, String server, boolean polled, List<Finding> findi
     findings = List.copyOf(findings);
   }
 
-  /** Whether this poll has examined the subject of the given alert. Only then does the absence of the alert's finding mean that the problem is gone. */
+  /**
+   * Whether this poll has examined the subject of the given alert. Only then does the absence of
+   * the alert's finding mean that the problem is gone.
+   */
   boolean covers(AlertKey key) {
     return key.subject().server().equals(server)
         && (polled || key.kind() == FindingKind.SERVER_UNREACHABLE)

@@ -63,7 +63,9 @@ final class Post {
     } catch (ExecutionException failed) {
       return failed(failed.getCause() == null ? failed : failed.getCause());
     } catch (RuntimeException | TimeoutException failed) {
-      return failed(failed); // Only the class name is reported, because the exception's message may quote the secret URL.
+      return failed(
+          failed); // Only the class name is reported, because the exception's message may quote the
+      // secret URL.
     }
   }
 
@@ -75,7 +77,9 @@ final class Post {
   }
 
   /**
-   * Sends the request and returns the status code, within the timeout. It waits on a future instead of setting the HTTP client's request timeout, because that timeout covers only the response headers, and a slow body could take forever.
+   * Sends the request and returns the status code, within the timeout. It waits on a future instead
+   * of setting the HTTP client's request timeout, because that timeout covers only the response
+   * headers, and a slow body could take forever.
    */
   private int exchange(HttpRequest request)
       throws InterruptedException, ExecutionException, TimeoutException {

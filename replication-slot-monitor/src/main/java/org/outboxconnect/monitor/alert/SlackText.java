@@ -34,7 +34,8 @@ final class SlackText {
 
   /**
    * Escapes Slack's control characters. The ampersand is replaced first, so that no escape is
-   * escaped again. A line break becomes a space, so that a name with a line break cannot add what looks like another line of the alert.
+   * escaped again. A line break becomes a space, so that a name with a line break cannot add what
+   * looks like another line of the alert.
    */
   static String escape(String text) {
     return text.replace("&", "&amp;")

@@ -67,7 +67,10 @@ final class Webhook implements AutoCloseable {
           case ALWAYS -> true;
           case NEVER -> false;
         };
-    // Leave out the findings about a slot's remaining room for WAL if this webhook must not start such alerts, for example because Prometheus is scraping the metrics and raises them itself. Keep the finding of an alert that has already fired, because without it the alert would be reported as resolved as soon as a scrape happens.
+    // Leave out the findings about a slot's remaining room for WAL if this webhook must not start
+    // such alerts, for example because Prometheus is scraping the metrics and raises them itself.
+    // Keep the finding of an alert that has already fired, because without it the alert would be
+    // reported as resolved as soon as a scrape happens.
     List<Finding> findings =
         pollResult.findings().stream()
             .filter(

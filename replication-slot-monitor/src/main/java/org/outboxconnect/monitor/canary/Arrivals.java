@@ -57,7 +57,9 @@ final class Arrivals implements AutoCloseable {
   }
 
   /**
-   * Records that the Kafka consumer has connected and is positioned at the end of the topic. The consumer will not read earlier records, so this method stops waiting for the canary messages that were written before.
+   * Records that the Kafka consumer has connected and is positioned at the end of the topic. The
+   * consumer will not read earlier records, so this method stops waiting for the canary messages
+   * that were written before.
    */
   void connected() {
     expected.forget();

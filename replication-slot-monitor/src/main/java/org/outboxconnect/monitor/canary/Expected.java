@@ -7,7 +7,10 @@ import java.util.Deque;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the canary messages that have not arrived in Kafka yet, and the latency of the newest message that has arrived. */
+/**
+ * Tracks the canary messages that have not arrived in Kafka yet, and the latency of the newest
+ * message that has arrived.
+ */
 final class Expected {
 
   /**
@@ -26,7 +29,9 @@ final class Expected {
       oldest = written;
     }
     if (messages.size() == MOST) {
-      messages.removeFirst(); // The field oldest is unchanged, so the dropped message still counts as waiting.
+      messages
+          .removeFirst(); // The field oldest is unchanged, so the dropped message still counts as
+      // waiting.
     }
     messages.addLast(new Message(text, written));
   }

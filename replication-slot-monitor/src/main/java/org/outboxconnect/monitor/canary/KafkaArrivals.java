@@ -15,8 +15,9 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.outboxconnect.monitor.config.CanaryConfig;
 
 /**
- * Reads the new records of a topic in a daemon thread, and passes them to {@link Arrivals}, which looks for canary messages. The consumer belongs to no consumer group and commits nothing.
- * This is the only class that needs {@code kafka-clients}, and it is not loaded if that library is missing.
+ * Reads the new records of a topic in a daemon thread, and passes them to {@link Arrivals}, which
+ * looks for canary messages. The consumer belongs to no consumer group and commits nothing. This is
+ * the only class that needs {@code kafka-clients}, and it is not loaded if that library is missing.
  */
 record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Runnable {
 
@@ -28,9 +29,12 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     while (!arrivals.isClosed(Duration.ZERO)) {
       try (Consumer<byte[], byte[]> consumer = consumer()) {
         read(consumer);
-      } catch (IOException | RuntimeException failure) { // Report it and retry, because the next attempt may succeed.
+      } catch (IOException
+          | RuntimeException
+              failure) { // Report it and retry, because the next attempt may succeed.
         arrivals.cannotRead(describe(failure));
-      } catch (LinkageError incomplete) { // Uncaught, a missing class would end this thread silently.
+      } catch (
+          LinkageError incomplete) { // Uncaught, a missing class would end this thread silently.
         arrivals.cannotRead(
             "class %s is missing. %s".formatted(incomplete.getMessage(), Arrivals.HINT));
       }
@@ -69,7 +73,12 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
     consumer.assign(partitions);
     consumer.seekToEnd(partitions);
-    partitions.forEach(partition -> consumer.position(partition, PATIENCE)); // seekToEnd is lazy. This call resolves the offsets, and throws if it cannot.
+    partitions.forEach(
+        partition ->
+            consumer.position(
+                partition,
+                PATIENCE)); // seekToEnd is lazy. This call resolves the offsets, and throws if it
+    // cannot.
     arrivals.connected();
     while (!arrivals.isClosed(Duration.ZERO)) {
       consumer.poll(POLL).forEach(this::see);

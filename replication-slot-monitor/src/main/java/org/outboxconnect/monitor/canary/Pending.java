@@ -7,11 +7,16 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.Lsn;
 
-/** Tracks the canary messages that one slot has not confirmed yet, each as a WAL position and a time. Not thread-safe. */
+/**
+ * Tracks the canary messages that one slot has not confirmed yet, each as a WAL position and a
+ * time. Not thread-safe.
+ */
 final class Pending {
 
   /**
-   * The maximum number of pending messages. It bounds memory use while nothing is confirmed. At the limit, a new message replaces the most recent one, because the oldest messages and the newest message are enough for the measurements.
+   * The maximum number of pending messages. It bounds memory use while nothing is confirmed. At the
+   * limit, a new message replaces the most recent one, because the oldest messages and the newest
+   * message are enough for the measurements.
    */
   private static final int MOST = 100;
 
@@ -29,7 +34,8 @@ final class Pending {
 
   /**
    * Removes the messages up to the slot's confirmed LSN, and records how long the newest of them
-   * took. The duration is an upper bound, because it is measured to {@code seen}, the time of the poll that noticed the confirmation.
+   * took. The duration is an upper bound, because it is measured to {@code seen}, the time of the
+   * poll that noticed the confirmation.
    */
   void confirm(Lsn confirmed, Instant seen) {
     Message newest = null;

@@ -17,7 +17,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server. It notes a WAL position, which is either the current end of the WAL or the position of a logical decoding message that it writes. Each later poll of the server yields a {@link ServerSample}, from which the canary sees when the slots have confirmed that position. It has no connection of its own.
+ * The canary of one server. It notes a WAL position, which is either the current end of the WAL or
+ * the position of a logical decoding message that it writes. Each later poll of the server yields a
+ * {@link ServerSample}, from which the canary sees when the slots have confirmed that position. It
+ * has no connection of its own.
  *
  * <p>Only the polling thread calls {@link #after}; any thread may call {@link #statuses}.
  */
@@ -102,7 +105,8 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. By default it only records the end of WAL, instead of writing a logical decoding message, because the database's other slots would also receive such a message.
+   * Starts a measurement. By default it only records the end of WAL, instead of writing a logical
+   * decoding message, because the database's other slots would also receive such a message.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();
@@ -115,7 +119,9 @@ public final class SlotCanary implements AutoCloseable {
 
   private void write(Instant now) {
     String text = Token.next();
-    arrivals.expect(text, now); // Expect the text before writing it, so that an early arrival in Kafka is not missed.
+    arrivals.expect(
+        text,
+        now); // Expect the text before writing it, so that an early arrival in Kafka is not missed.
     Reading<Lsn> position = writer.emit(config.prefix(), text);
     if (position instanceof Reading.Unknown<Lsn> unknown) {
       writeProblem = "The message could not be written: " + unknown.detail();

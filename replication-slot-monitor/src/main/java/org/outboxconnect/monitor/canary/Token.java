@@ -8,11 +8,13 @@ import java.util.stream.Stream;
 
 /**
  * The unique text of a canary message, and the encodings in which a converter may deliver it:
- * plain, Base64 or hexadecimal, as Debezium encodes bytes. The text's length is a multiple of three bytes, so its Base64 form has no padding and does not depend on any bytes that follow it.
+ * plain, Base64 or hexadecimal, as Debezium encodes bytes. The text's length is a multiple of three
+ * bytes, so its Base64 form has no padding and does not depend on any bytes that follow it.
  */
 final class Token {
 
-  private static final String BEGINNING = "canary"; // With a UUID's 36 characters, the text has 42 bytes, a multiple of three.
+  private static final String BEGINNING =
+      "canary"; // With a UUID's 36 characters, the text has 42 bytes, a multiple of three.
 
   private Token() {}
 

@@ -19,16 +19,21 @@ record Console(
     return new Console(System.out, System.err, System.getenv(), isTerminal());
   }
 
-  /** Whether to use colours. They need a terminal whose TERM is not {@code dumb}, and a non-empty environment variable NO_COLOR turns them off. */
+  /**
+   * Whether to use colours. They need a terminal whose TERM is not {@code dumb}, and a non-empty
+   * environment variable NO_COLOR turns them off.
+   */
   boolean coloured() {
     boolean refused = !environment.getOrDefault("NO_COLOR", "").isEmpty();
     return terminal && !refused && !"dumb".equals(environment.get("TERM"));
   }
 
   /**
-   * Whether the program runs in a terminal. From Java 22, {@code System.console()} can return a console even without a terminal, so this method calls the console's {@code isTerminal}.
+   * Whether the program runs in a terminal. From Java 22, {@code System.console()} can return a
+   * console even without a terminal, so this method calls the console's {@code isTerminal}.
    */
-  @SuppressWarnings("SystemConsoleNull") // Before Java 22, the console is null if there is no terminal.
+  @SuppressWarnings(
+      "SystemConsoleNull") // Before Java 22, the console is null if there is no terminal.
   private static boolean isTerminal() {
     java.io.Console console = System.console();
     if (console == null) {

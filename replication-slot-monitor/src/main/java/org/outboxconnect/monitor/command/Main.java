@@ -60,7 +60,10 @@ public final class Main implements Callable<Integer> {
   private final Program program;
   private List<String> secrets = List.of();
 
-  // The options --connect and --connector are declared on methods that fill these sets. If they were declared on the fields, picocli would discard the values given before the command name. The methods set "order" to fix their place in the help, because reflection returns methods in any order.
+  // The options --connect and --connector are declared on methods that fill these sets. If they
+  // were declared on the fields, picocli would discard the values given before the command name.
+  // The methods set "order" to fix their place in the help, because reflection returns methods in
+  // any order.
   private final Set<String> connect = new LinkedHashSet<>();
   private final Set<String> connectors = new LinkedHashSet<>();
 
@@ -158,7 +161,8 @@ public final class Main implements Callable<Integer> {
     String name = fault.getCommandLine().getCommandSpec().qualifiedName();
     String message = fault.getMessage();
     if (fault instanceof UnmatchedArgumentException unmatched) {
-      // Quote only the name of an unknown option. Any other unmatched text may be a password, as in "--password secret".
+      // Quote only the name of an unknown option. Any other unmatched text may be a password, as in
+      // "--password secret".
       String first = unmatched.getUnmatched().stream().findFirst().orElse("");
       message =
           first.startsWith("-")
@@ -197,13 +201,16 @@ public final class Main implements Callable<Integer> {
   }
 
   /**
-   * Masks, in an error message, the command-line arguments that may contain a password. An error can quote a whole argument, or only the value of an argument such as {@code --config=…}, so this method searches for the value.
+   * Masks, in an error message, the command-line arguments that may contain a password. An error
+   * can quote a whole argument, or only the value of an argument such as {@code --config=…}, so
+   * this method searches for the value.
    */
   private String masked(String message) {
     String masked = message;
     for (String argument : secrets) {
       String value = argument.replaceFirst("^--?[\\w-]+=", "");
-      // Also mask the value with repeated slashes collapsed, because an error quotes a URL in that form if it was parsed as a file path.
+      // Also mask the value with repeated slashes collapsed, because an error quotes a URL in that
+      // form if it was parsed as a file path.
       masked = masked.replace(value, "…").replace(value.replaceAll("/+", "/"), "…");
     }
     return masked;

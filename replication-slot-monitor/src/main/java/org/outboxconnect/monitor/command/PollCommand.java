@@ -13,8 +13,8 @@ import org.outboxconnect.monitor.config.ServerConfig;
 import picocli.CommandLine.ParentCommand;
 
 /**
- * A command that only polls, and so can safely run while another instance of the monitor is running. It writes no canary or history,
- * restarts no task and sends no alert.
+ * A command that only polls, and so can safely run while another instance of the monitor is
+ * running. It writes no canary or history, restarts no task and sends no alert.
  */
 abstract class PollCommand implements Callable<Integer> {
 

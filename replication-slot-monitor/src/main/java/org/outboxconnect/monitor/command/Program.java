@@ -36,7 +36,10 @@ class Program {
     int print(Supplier<MonitorStatus> status) throws InterruptedException;
   }
 
-  /** Starts polling, and runs the report as soon as every server has been polled {@code polls} times, has failed or has timed out. */
+  /**
+   * Starts polling, and runs the report as soon as every server has been polled {@code polls}
+   * times, has failed or has timed out.
+   */
   int poll(MonitorConfig config, int polls, Report report) throws InterruptedException {
     LogLine.silence(); // No log is needed, because the report shows every failure.
     try (Monitor monitor = Monitor.start(config, clock)) {

@@ -26,7 +26,9 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Renders the slots as a terminal table, followed by the incidents, most severe first, with their cause and recommended actions. An {@link Incident} groups a finding with the findings that are its effects.
+ * Renders the slots as a terminal table, followed by the incidents, most severe first, with their
+ * cause and recommended actions. An {@link Incident} groups a finding with the findings that are
+ * its effects.
  */
 final class WatchTable {
 

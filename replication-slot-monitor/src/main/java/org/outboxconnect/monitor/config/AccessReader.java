@@ -22,7 +22,10 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Reads a server's URL, user and password from the configuration. Each call that reads a key also declares the key's syntax and documentation. Its error messages never quote a value. */
+/**
+ * Reads a server's URL, user and password from the configuration. Each call that reads a key also
+ * declares the key's syntax and documentation. Its error messages never quote a value.
+ */
 final class AccessReader {
 
   private static final String ANY_URL = "jdbc:postgresql:";
@@ -30,7 +33,9 @@ final class AccessReader {
   private static final Pattern SECRET = Pattern.compile("(?i)passw|secret|token|credential|arg$");
 
   /**
-   * Matches the URL parameters that are checked even if the URL uses a plugin of the JDBC driver. Other parameters are then accepted unchecked, because the monitor does not know a plugin's properties, but secrets and misspelled TLS settings are still rejected.
+   * Matches the URL parameters that are checked even if the URL uses a plugin of the JDBC driver.
+   * Other parameters are then accepted unchecked, because the monitor does not know a plugin's
+   * properties, but secrets and misspelled TLS settings are still rejected.
    */
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");
@@ -63,7 +68,8 @@ final class AccessReader {
     if (StoreUrl.isStoreUrl(text)) {
       return readStore(section, text, user, password);
     }
-    // Ignore the PG* environment variables if a JDBC URL, a user and a password are all given, so that such a configuration means the same in every environment.
+    // Ignore the PG* environment variables if a JDBC URL, a user and a password are all given, so
+    // that such a configuration means the same in every environment.
     boolean complete = text.startsWith(ANY_URL) && user != null && password != null;
     try {
       DatabaseUrl url = new DatabaseUrl(text, user, complete ? Map.of() : section.environment());
@@ -83,7 +89,8 @@ final class AccessReader {
       Section section, String text, @Nullable String user, @Nullable Supplier<String> password) {
     try {
       StoreUrl url = StoreUrl.resolve(text, user, section.environment());
-      StoreAdmin.of(url, Duration.ZERO).close(); // Fails if this kind of database is unsupported or its driver is missing.
+      StoreAdmin.of(url, Duration.ZERO)
+          .close(); // Fails if this kind of database is unsupported or its driver is missing.
       return new Result(
           new ServerAccess(
               url.url(),
@@ -105,7 +112,9 @@ final class AccessReader {
   }
 
   /**
-   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks cannot be left to the driver. It would quote a URL that it cannot parse in its error message, and would silently ignore a misspelled parameter.
+   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks
+   * cannot be left to the driver. It would quote a URL that it cannot parse in its error message,
+   * and would silently ignore a misspelled parameter.
    */
   private static void requireUsable(DatabaseUrl database, boolean quoteNames) {
     String url = database.jdbcUrl();

@@ -16,7 +16,10 @@ public record Arguments(@Nullable String url, List<String> connect, List<String>
   /** No options. */
   public static final Arguments NONE = new Arguments(null, List.of(), List.of());
 
-  /** Sets the configuration keys that the options stand for. If the configuration file already has the list that an option would fill, this method reports a problem instead of merging the two. */
+  /**
+   * Sets the configuration keys that the options stand for. If the configuration file already has
+   * the list that an option would fill, this method reports a problem instead of merging the two.
+   */
   void applyTo(Input input, Map<?, ?> file) {
     if (url != null) {
       requireAbsent(input, file, "servers", "--url");

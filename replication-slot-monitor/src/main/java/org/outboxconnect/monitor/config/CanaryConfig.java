@@ -6,7 +6,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of the canary, which measures how long a slot's consumer takes to confirm a WAL position.
+ * The settings of the canary, which measures how long a slot's consumer takes to confirm a WAL
+ * position.
  *
  * @param interval time between two measurements
  * @param slots slots that have to confirm the position
@@ -23,7 +24,8 @@ public record CanaryConfig(
   }
 
   /**
-   * Says where the canary's messages arrive in Kafka. Reading them needs {@code kafka-clients} in the directory {@code lib/} beside the monitor's jar.
+   * Says where the canary's messages arrive in Kafka. Reading them needs {@code kafka-clients} in
+   * the directory {@code lib/} beside the monitor's jar.
    *
    * @param propertiesFile settings of the consumer
    * @param topic topic of the messages

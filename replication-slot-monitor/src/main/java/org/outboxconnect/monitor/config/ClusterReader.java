@@ -10,7 +10,10 @@ import org.outboxconnect.contract.internal.Nearest;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Connector;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 
-/** Reads the configuration keys below {@code connect-clusters}. Each call that reads a key also declares the key's syntax and documentation. */
+/**
+ * Reads the configuration keys below {@code connect-clusters}. Each call that reads a key also
+ * declares the key's syntax and documentation.
+ */
 final class ClusterReader {
 
   private ClusterReader() {}

@@ -91,7 +91,10 @@ public final class ConfigLoader {
     }
   }
 
-  /** Lists all configuration keys. The code that reads a key also declares it, so this method reads an empty configuration and collects the declared keys. */
+  /**
+   * Lists all configuration keys. The code that reads a key also declares it, so this method reads
+   * an empty configuration and collects the declared keys.
+   */
   static List<Input.Key> catalog() {
     List<Input.Key> keys = new ArrayList<>();
     Section.read(new Input(Map.of(), keys), "", Input.PREFIX, null, ConfigLoader::monitor);

@@ -5,7 +5,8 @@ import static java.util.Objects.requireNonNull;
 /**
  * One configuration error. It contains no secret.
  *
- * @param path the setting, for example {@code servers[0].url}; if the fault is not in one setting, the name of the file or of the environment variable
+ * @param path the setting, for example {@code servers[0].url}; if the fault is not in one setting,
+ *     the name of the file or of the environment variable
  * @param expected the valid values
  * @param found the actual value; for a secret, only its type
  * @param hint what to do

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param login for HTTP basic authentication; null for none
  * @param connectors the connectors that read from slots
  * @param restart what to do about failed tasks; null to do nothing
- * @param discoverFor the database servers whose connectors the monitor discovers by itself; empty to monitor only those listed in {@code connectors}
+ * @param discoverFor the database servers whose connectors the monitor discovers by itself; empty
+ *     to monitor only those listed in {@code connectors}
  */
 public record ConnectClusterConfig(
     String name,
@@ -54,7 +55,8 @@ public record ConnectClusterConfig(
    *
    * @param name the connector's name
    * @param server name of a {@link ServerConfig}
-   * @param slot the connector's slot on that server; null if the connector has no slot, or if the slot's name is to be read from the connector's settings
+   * @param slot the connector's slot on that server; null if the connector has no slot, or if the
+   *     slot's name is to be read from the connector's settings
    */
   public record Connector(String name, String server, @Nullable String slot) {}
 

@@ -45,7 +45,11 @@ final class Input {
   /** A value, and the environment variable or command-line option that it came from. */
   record Variable(String value, String origin) {}
 
-  /** A declared setting, or a group of settings. {@code variable} is the name of its environment variable, and is empty for a group. In {@code path} and {@code variable}, the index 0 stands for any item of a list. */
+  /**
+   * A declared setting, or a group of settings. {@code variable} is the name of its environment
+   * variable, and is empty for a group. In {@code path} and {@code variable}, the index 0 stands
+   * for any item of a list.
+   */
   record Key(String path, String variable, String expected, String fallback, String description) {}
 
   Input(Map<String, String> environment, @Nullable List<Key> catalog) {
@@ -85,7 +89,9 @@ final class Input {
   }
 
   /**
-   * Reports the environment variables that name a valid key but were never read. That happens only if the indexes of a list have a gap, for example if a variable sets item 2 of a list that has no item 1.
+   * Reports the environment variables that name a valid key but were never read. That happens only
+   * if the indexes of a list have a gap, for example if a variable sets item 2 of a list that has
+   * no item 1.
    */
   void reportUnusedVariables() {
     variables.forEach(

@@ -39,7 +39,10 @@ final class Section {
     this.tree = tree;
   }
 
-  /** Reads a YAML node as a group of settings. The environment variables that override those settings start with {@code prefix}. */
+  /**
+   * Reads a YAML node as a group of settings. The environment variables that override those
+   * settings start with {@code prefix}.
+   */
   static <T> T read(
       Input input, String path, String prefix, @Nullable Object node, Function<Section, T> reader) {
     if (!(node instanceof Map) && !isEmpty(node)) {
@@ -109,7 +112,10 @@ final class Section {
         .toList();
   }
 
-  /** Reads a secret from {@code key} or {@code key-file}. An environment variable for either key overrides both keys in the YAML file. */
+  /**
+   * Reads a secret from {@code key} or {@code key-file}. An environment variable for either key
+   * overrides both keys in the YAML file.
+   */
   <T> @Nullable Supplier<T> secret(String key, ValueSyntax<T> syntax, String description) {
     String fileKey = key + "-file";
     Map<?, ?> rest = new HashMap<>(tree);
@@ -133,7 +139,10 @@ final class Section {
     return value == null ? null : () -> value;
   }
 
-  /** Returns the secret that is stored in a file, and notes the file so that {@code --check-config} can test whether it is readable. */
+  /**
+   * Returns the secret that is stored in a file, and notes the file so that {@code --check-config}
+   * can test whether it is readable.
+   */
   <T> SecretFile<T> secretFile(String key, Path file, ValueSyntax<T> syntax) {
     SecretFile<T> secret = new SecretFile<>(pathOf(key), file, syntax);
     if (isValid(key)) {
@@ -152,7 +161,9 @@ final class Section {
     return has(key) || input.catalog != null ? group(key, description, reader) : null;
   }
 
-  /** Reads a list of groups, each of which must have a different value for the key {@code idKey}. */
+  /**
+   * Reads a list of groups, each of which must have a different value for the key {@code idKey}.
+   */
   <T> List<T> groups(
       String key,
       String description,
@@ -174,7 +185,10 @@ final class Section {
     return groups;
   }
 
-  /** Returns the items of a list in the YAML file, followed by an empty item for each further index that only environment variables set. */
+  /**
+   * Returns the items of a list in the YAML file, followed by an empty item for each further index
+   * that only environment variables set.
+   */
   private List<?> items(String key) {
     Object node = tree.get(key);
     List<Object> items = new ArrayList<>();
@@ -200,7 +214,10 @@ final class Section {
     invalid.add(key);
   }
 
-  /** Reports a problem if the first value exceeds the second. The problem names the first key if the user has set it, and the second key if not. */
+  /**
+   * Reports a problem if the first value exceeds the second. The problem names the first key if the
+   * user has set it, and the second key if not.
+   */
   <T extends Comparable<T>> void requireOrder(String lowKey, T low, String highKey, T high) {
     if (isValid(lowKey) && isValid(highKey) && low.compareTo(high) > 0) {
       String hint = "%s must not be greater than %s; change one of them".formatted(lowKey, highKey);

@@ -15,7 +15,8 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * @param access how to reach it
  * @param slots which slots to show, and which must be there
  * @param outboxes outboxes in this database
- * @param limits limits that the server cannot report through SQL, such as the size of its WAL volume
+ * @param limits limits that the server cannot report through SQL, such as the size of its WAL
+ *     volume
  * @param walDirectoryInterval time between two measurements of the WAL directory, which cost more
  *     than all the monitor's other queries
  * @param canary the canary's settings; null to turn it off

@@ -10,7 +10,10 @@ import org.outboxconnect.monitor.forecast.Limits;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** Reads the configuration keys below {@code servers}. Each call that reads a key also declares the key's syntax and documentation. */
+/**
+ * Reads the configuration keys below {@code servers}. Each call that reads a key also declares the
+ * key's syntax and documentation.
+ */
 final class ServerReader {
 
   private ServerReader() {}

@@ -5,7 +5,10 @@ import java.util.Collections;
 import java.util.List;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
-/** Reads the configuration keys below {@code thresholds}. Each call that reads a key also declares the key's syntax and documentation. */
+/**
+ * Reads the configuration keys below {@code thresholds}. Each call that reads a key also declares
+ * the key's syntax and documentation.
+ */
 final class ThresholdReader {
 
   private static final ValueSyntax<Duration> TIME = ValueSyntax.duration("1s", "365d");

@@ -20,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The syntax of a setting's value.
  *
- * @param expected describes the valid values in errors and in the reference documentation, for example {@code a duration}
+ * @param expected describes the valid values in errors and in the reference documentation, for
+ *     example {@code a duration}
  * @param parser returns null for an invalid value, and never throws
  * @param placeholder replaces an invalid value, so that reading can go on to the next problem
- * @param secret whether the value may contain a secret; such a value is never quoted in an error, and its surrounding whitespace is kept
+ * @param secret whether the value may contain a secret; such a value is never quoted in an error,
+ *     and its surrounding whitespace is kept
  * @param <T> the parsed type
  */
 record ValueSyntax<T>(

@@ -14,7 +14,8 @@ import org.outboxconnect.monitor.verdict.Severity;
  * @param format of the body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval after how long an alert that persists is sent again
- * @param headroomAlerts when the webhook receives the alerts about the headroom of a slot, which is the WAL that can still be written before the slot is invalidated or the disk is full
+ * @param headroomAlerts when the webhook receives the alerts about the headroom of a slot, which is
+ *     the WAL that can still be written before the slot is invalidated or the disk is full
  */
 public record WebhookConfig(
     String name,

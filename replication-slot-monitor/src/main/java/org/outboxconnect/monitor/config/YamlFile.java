@@ -30,7 +30,8 @@ import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 
 /**
  * Reads a YAML file into maps, lists and strings, within limits on size and depth. Aliases are
- * rejected because they can expand without bound. Anchors and tags are rejected too, because what looks like one is usually an unquoted password that starts with {@code &} or {@code !}.
+ * rejected because they can expand without bound. Anchors and tags are rejected too, because what
+ * looks like one is usually an unquoted password that starts with {@code &} or {@code !}.
  */
 final class YamlFile {
 
@@ -86,7 +87,11 @@ final class YamlFile {
     LoadSettings settings =
         LoadSettings.builder()
             .setSchema(new FailsafeSchema())
-            .setTagConstructors(Map.of(Tag.NULL, nothing -> "")) // Read null as "", because FailsafeSchema cannot construct null.
+            .setTagConstructors(
+                Map.of(
+                    Tag.NULL,
+                    nothing ->
+                        "")) // Read null as "", because FailsafeSchema cannot construct null.
             .setMaxAliasesForCollections(0)
             .setAllowDuplicateKeys(false)
             .build();
@@ -138,7 +143,9 @@ final class YamlFile {
   }
 
   private static String at(YamlEngineException failure, String text) {
-    if (failure instanceof ReaderException unprintable) { // It has only an offset, so compute line and column.
+    if (failure
+        instanceof
+        ReaderException unprintable) { // It has only an offset, so compute line and column.
       String before = text.substring(0, Math.min(unprintable.getPosition(), text.length()));
       long line = before.chars().filter(letter -> letter == '\n').count() + 1;
       return " at line %d, column %d".formatted(line, before.length() - before.lastIndexOf('\n'));

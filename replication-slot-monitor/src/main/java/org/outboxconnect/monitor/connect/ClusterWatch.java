@@ -60,8 +60,10 @@ final class ClusterWatch implements AutoCloseable {
   /**
    * One poll of a connector.
    *
-   * @param slot the connector's slot as named in the monitor's configuration; if that names none, the slot from the connector's own settings
-   * @param earlierOffset the offset that an earlier poll read, if this poll did not request the offset; it is used only for display
+   * @param slot the connector's slot as named in the monitor's configuration; if that names none,
+   *     the slot from the connector's own settings
+   * @param earlierOffset the offset that an earlier poll read, if this poll did not request the
+   *     offset; it is used only for display
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -75,7 +77,10 @@ final class ClusterWatch implements AutoCloseable {
       long started,
       long ended) {
 
-    /** Returns the reading for display. If this poll did not request the offset, the result has the offset from an earlier poll. */
+    /**
+     * Returns the reading for display. If this poll did not request the offset, the result has the
+     * offset from an earlier poll.
+     */
     Reading<ConnectSample> shown() {
       Lsn offset = earlierOffset;
       return offset == null
@@ -114,7 +119,10 @@ final class ClusterWatch implements AutoCloseable {
             : Discovery.failed(Reason.NOT_APPLICABLE, NOT_POLLED);
   }
 
-  /** Stores the newest sample of a database server. The next poll of that server's connectors compares their offsets with the slots in this sample. */
+  /**
+   * Stores the newest sample of a database server. The next poll of that server's connectors
+   * compares their offsets with the slots in this sample.
+   */
   void compareWith(String server, ServerSample sample) {
     matches.see(server, sample);
     samples.put(server, sample);
@@ -156,7 +164,8 @@ final class ClusterWatch implements AutoCloseable {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
-    // If all connectors have been deleted, keep watching them until other connectors are found, so that the monitor's advice can name the deleted connectors.
+    // If all connectors have been deleted, keep watching them until other connectors are found, so
+    // that the monitor's advice can name the deleted connectors.
     if (!found.foundNone() || watched.connectors().isEmpty()) {
       watched = found;
     }
@@ -273,7 +282,10 @@ final class ClusterWatch implements AutoCloseable {
         result != null && result.isAbsent() && !isStale(result) ? worker : null);
   }
 
-  /** Restarts a connector's failed tasks if restarts are enabled and a restart is due. If {@code objection} is present, it says why a restart could skip events, and no task is restarted. */
+  /**
+   * Restarts a connector's failed tasks if restarts are enabled and a restart is due. If {@code
+   * objection} is present, it says why a restart could skip events, and no task is restarted.
+   */
   void restartIfDue(ConnectSample sample, Optional<String> objection) {
     TaskRestarter enabled = restarter;
     if (enabled != null) {

@@ -15,7 +15,8 @@ import org.outboxconnect.monitor.status.ServerStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * All configured Kafka Connect clusters. Whenever the monitor polls a database server, it also polls the clusters whose connectors read a slot on that server. Thread-safe.
+ * All configured Kafka Connect clusters. Whenever the monitor polls a database server, it also
+ * polls the clusters whose connectors read a slot on that server. Thread-safe.
  */
 public final class ConnectClusters implements AutoCloseable {
 
@@ -35,7 +36,9 @@ public final class ConnectClusters implements AutoCloseable {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
-            new ThreadPoolExecutor.DiscardPolicy()); // Drops the tasks that the HttpClient still submits shortly after close().
+            new ThreadPoolExecutor
+                .DiscardPolicy()); // Drops the tasks that the HttpClient still submits shortly
+    // after close().
     if (configs.isEmpty()) { // create no HttpClient, because it would start a thread at once
       this.clusters = List.of();
     } else {
@@ -67,7 +70,10 @@ public final class ConnectClusters implements AutoCloseable {
     return new SlotConnectors(server, clusters);
   }
 
-  /** Returns the status of each connector. If the monitor could not identify all relevant connectors of a cluster, the list has an additional status that reports this problem. */
+  /**
+   * Returns the status of each connector. If the monitor could not identify all relevant connectors
+   * of a cluster, the list has an additional status that reports this problem.
+   */
   public List<ConnectorStatus> statuses() {
     return clusters.stream().flatMap(ClusterWatch::statuses).toList();
   }

@@ -19,10 +19,16 @@ import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
-/** Reads the state, settings and offsets of one Kafka Connect cluster's connectors through the REST API. Not thread-safe. */
+/**
+ * Reads the state, settings and offsets of one Kafka Connect cluster's connectors through the REST
+ * API. Not thread-safe.
+ */
 final class ConnectorProbe {
 
-  /** The total time allowed for all requests about one connector. It is shorter than the default poll interval. */
+  /**
+   * The total time allowed for all requests about one connector. It is shorter than the default
+   * poll interval.
+   */
   static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
@@ -43,15 +49,19 @@ final class ConnectorProbe {
   /**
    * Polls one connector.
    *
-   * <p>This method requests the configuration first. A worker that has lost its Connect group cannot serve the configuration, so the REST client fails over to another worker instead of accepting a stale status. The offsets are requested last, so that they are newer than the slot's position, which was read earlier. With older offsets, the slot could wrongly appear to be ahead of the connector.
+   * <p>This method requests the configuration first. A worker that has lost its Connect group
+   * cannot serve the configuration, so the REST client fails over to another worker instead of
+   * accepting a stale status. The offsets are requested last, so that they are newer than the
+   * slot's position, which was read earlier. With older offsets, the slot could wrongly appear to
+   * be ahead of the connector.
    */
   Reading<ConnectSample> read(String connector) {
     return read(connector, true);
   }
 
   /**
-   * Like {@link #read(String)}, but requests the offsets only if {@code areOffsetsDue} is true, or if the connector
-   * or a task is not running.
+   * Like {@link #read(String)}, but requests the offsets only if {@code areOffsetsDue} is true, or
+   * if the connector or a task is not running.
    */
   Reading<ConnectSample> read(String connector, boolean areOffsetsDue) {
     TimeLeft time = TimeLeft.of(TIMEOUT);
@@ -94,7 +104,10 @@ final class ConnectorProbe {
         : Optional.empty();
   }
 
-  /** Requests the list of all connectors, and returns whether the connector is missing from it. An HTTP 404 for the connector would not prove that, because a wrong URL also causes a 404. */
+  /**
+   * Requests the list of all connectors, and returns whether the connector is missing from it. An
+   * HTTP 404 for the connector would not prove that, because a wrong URL also causes a 404.
+   */
   boolean isAbsent(String connector) {
     Reading<Json> fresh = get(LISTING, TimeLeft.of(TIMEOUT));
     if (fresh.value().isPresent()) {

@@ -36,7 +36,10 @@ record ConnectorSettings(ConnectorModel model) {
                 .collect(Collectors.toMap(key -> key, key -> json.text(key, "").strip()))));
   }
 
-  /** The slot name; null if there is none, or if the setting is a config provider reference, which only the worker can resolve. */
+  /**
+   * The slot name; null if there is none, or if the setting is a config provider reference, which
+   * only the worker can resolve.
+   */
   @Nullable String knownSlot() {
     return model.slot().isEmpty() || ConnectorModel.isReference(model.slot()) ? null : model.slot();
   }
@@ -51,7 +54,10 @@ record ConnectorSettings(ConnectorModel model) {
             .equals(List.of(other.model.slot(), other.model.host(), other.model.port()));
   }
 
-  /** Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets. With Debezium's other flush modes, the slot may be ahead of the offsets. */
+  /**
+   * Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets.
+   * With Debezium's other flush modes, the slot may be ahead of the offsets.
+   */
   boolean confirmsByOffsets() {
     return model.kind() == ConnectorModel.Kind.CDC
         || (!model.isPolling()
@@ -68,7 +74,8 @@ record ConnectorSettings(ConnectorModel model) {
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
         // Take the LSN of the newest commit or, before the first commit, of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
-        .filter(lsn -> lsn > 0) // 0 is not a WAL position. OutboxCdcSource stores it for its first fallback rows.
+        .filter(lsn -> lsn > 0) // 0 is not a WAL position. OutboxCdcSource stores it for its first
+        // fallback rows.
         .findFirst()
         .map(Lsn::new);
   }

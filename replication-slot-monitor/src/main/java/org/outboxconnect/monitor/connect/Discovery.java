@@ -20,7 +20,11 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * The connectors of a Connect cluster that were found to read the monitored databases. A connector belongs to a database only if its settings name the same host, port and database. An equal slot name or configuration placeholder is not enough, because other services on a shared cluster use the same slot names and placeholders. The connector of a one-table setup can also be identified by its offset.
+ * The connectors of a Connect cluster that were found to read the monitored databases. A connector
+ * belongs to a database only if its settings name the same host, port and database. An equal slot
+ * name or configuration placeholder is not enough, because other services on a shared cluster use
+ * the same slot names and placeholders. The connector of a one-table setup can also be identified
+ * by its offset.
  *
  * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
@@ -42,14 +46,16 @@ record Discovery(
       return failed(unknown.reason(), "cannot list the connectors: " + unknown.detail());
     }
     Json listing = response.value().orElseThrow();
-    // Find out whether the workers run on the monitor's machine. Only then does "localhost" in a connector's settings mean the same host as it does for the monitor.
+    // Find out whether the workers run on the monitor's machine. Only then does "localhost" in a
+    // connector's settings mean the same host as it does for the monitor.
     boolean local = cluster.urls().stream().allMatch(u -> LOOPBACK.matcher(u.getHost()).matches());
     Map<String, Connector> found = new TreeMap<>();
     Set<String> undecidable = new TreeSet<>();
     Set<String> otherAddress = new TreeSet<>();
     for (ServerConfig server : cluster.discoverFor()) {
       if (server.access().isStore()) {
-        continue; // This database is not PostgreSQL. Its connectors hide their database URL, so they cannot be discovered, and the operator must list them.
+        continue; // This database is not PostgreSQL. Its connectors hide their database URL, so
+        // they cannot be discovered, and the operator must list them.
       }
       DatabaseUrl url = new DatabaseUrl(server.access().url(), server.access().user(), Map.of());
       for (String name : listing.fields().keySet()) {

@@ -14,8 +14,11 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.StandaloneTable;
 
 /**
- * Identifies the connector of a one-table setup whose settings do not show its database, because the settings contain placeholders or another name of the host. This class matches a connector to a server if the connector's offset lies between the slot's confirmed LSN and the end of that server's WAL. The offset of a connector that reads another server is unrelated to these LSNs. A match is
- * remembered, because a fault can remove the slot or the offset.
+ * Identifies the connector of a one-table setup whose settings do not show its database, because
+ * the settings contain placeholders or another name of the host. This class matches a connector to
+ * a server if the connector's offset lies between the slot's confirmed LSN and the end of that
+ * server's WAL. The offset of a connector that reads another server is unrelated to these LSNs. A
+ * match is remembered, because a fault can remove the slot or the offset.
  *
  * <p>Any thread may call {@link #see}. The other methods are for the thread that polls the cluster.
  */
@@ -42,7 +45,8 @@ final class OffsetMatches {
   }
 
   /**
-   * Records the newest sample of a server. The sample must have been taken before the offsets with which {@link #search} compares it are read.
+   * Records the newest sample of a server. The sample must have been taken before the offsets with
+   * which {@link #search} compares it are read.
    */
   void see(String server, ServerSample sample) {
     samples.put(server, sample);
@@ -53,7 +57,8 @@ final class OffsetMatches {
   }
 
   /**
-   * Looks for the connector of each slot whose connector is not known yet. If the offsets of several connectors fit a slot, none of these connectors is accepted.
+   * Looks for the connector of each slot whose connector is not known yet. If the offsets of
+   * several connectors fit a slot, none of these connectors is accepted.
    *
    * @param known the connectors that are already identified
    * @return whether there is a new match

@@ -10,18 +10,23 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Decides when to request the offsets of one running connector. The monitor makes this request rarely, because each request makes the Connect worker write several complete configurations to its log.
+ * Decides when to request the offsets of one running connector. The monitor makes this request
+ * rarely, because each request makes the Connect worker write several complete configurations to
+ * its log.
  *
- * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. Once the offset fits, it keeps fitting while the same connection reads that slot: the slot
- * cannot be recreated or advanced, and the offsets cannot be changed, before that connection ends.
- * Not thread-safe.
+ * <p>An offset "fits" its slot if it lies between the slot's confirmed LSN and the end of WAL. Once
+ * the offset fits, it keeps fitting while the same connection reads that slot: the slot cannot be
+ * recreated or advanced, and the offsets cannot be changed, before that connection ends. Not
+ * thread-safe.
  */
 final class OffsetSchedule {
 
   static final Duration INTERVAL = Duration.ofMinutes(20);
 
   /**
-   * How long the offsets are requested at every poll after a new connection has started to read the slot. The connection may belong to a program other than the connector. That becomes visible only when the program confirms an LSN, and so advances the slot past the connector's offset.
+   * How long the offsets are requested at every poll after a new connection has started to read the
+   * slot. The connection may belong to a program other than the connector. That becomes visible
+   * only when the program confirms an LSN, and so advances the slot past the connector's offset.
    */
   private static final Duration PROBATION = Duration.ofMinutes(2);
 
@@ -41,7 +46,8 @@ final class OffsetSchedule {
   }
 
   /**
-   * A series of consecutive polls at which the offset fitted the slot and the same connection read the slot. {@code since} is the time of the first poll, and {@code at} is the time of the last.
+   * A series of consecutive polls at which the offset fitted the slot and the same connection read
+   * the slot. {@code since} is the time of the first poll, and {@code at} is the time of the last.
    */
   private record Match(Reader reader, Instant since, Instant at) {}
 

@@ -41,7 +41,11 @@ public final class SlotConnectors {
     }
   }
 
-  /** Polls the connectors like {@link #read()}. It first passes on the server's newest sample, so that a connector whose settings do not show its database can be identified by comparing its offset with the sample's slots. */
+  /**
+   * Polls the connectors like {@link #read()}. It first passes on the server's newest sample, so
+   * that a connector whose settings do not show its database can be identified by comparing its
+   * offset with the sample's slots.
+   */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
     return read();
@@ -50,7 +54,9 @@ public final class SlotConnectors {
   /**
    * Polls the connectors, and waits at most three seconds.
    *
-   * @return the connectors' samples that are not stale, by slot name. A sample that was requested before this call is returned without its offset, because the slot may have advanced since then.
+   * @return the connectors' samples that are not stale, by slot name. A sample that was requested
+   *     before this call is returned without its offset, because the slot may have advanced since
+   *     then.
    */
   public Map<String, ConnectSample> read() {
     slotsRead = System.nanoTime();

@@ -21,8 +21,10 @@ import org.outboxconnect.monitor.status.StatusBoard;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * Serves the status page, metrics, JSON and health checks over HTTP. Every response is built from the results of the latest polls, which the {@link StatusBoard} supplies, so no request queries a database. Thread-safe. It holds its address from {@link #bind}, and serves from
- * {@link #serve} until {@link #close}.
+ * Serves the status page, metrics, JSON and health checks over HTTP. Every response is built from
+ * the results of the latest polls, which the {@link StatusBoard} supplies, so no request queries a
+ * database. Thread-safe. It holds its address from {@link #bind}, and serves from {@link #serve}
+ * until {@link #close}.
  *
  * <p>It has no authentication or encryption: responses contain names and figures, never rows or
  * secrets. Put a proxy in front of it if those must be protected.
@@ -61,7 +63,8 @@ public final class MonitorServer implements AutoCloseable {
    * @param alive whether the monitor is polling; called for each request
    * @param registry the metrics to serve; the board's metrics are added to it
    * @param clock used to compute the age of the status
-   * @throws ListenException if the address can't be used; in that case, no metrics have been added to the registry
+   * @throws ListenException if the address can't be used; in that case, no metrics have been added
+   *     to the registry
    */
   public static MonitorServer start(
       MonitorConfig.Listen listen,
@@ -104,8 +107,8 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Returns a copy of the status whose timestamp is the current time. The ages in a response are then measured up to now, even if no poll has
-   * changed the status for a long time.
+   * Returns a copy of the status whose timestamp is the current time. The ages in a response are
+   * then measured up to now, even if no poll has changed the status for a long time.
    */
   private static MonitorStatus at(MonitorStatus status, InstantSource clock) {
     return new MonitorStatus(

@@ -4,7 +4,8 @@ import java.util.Map;
 
 /**
  * Limits the resources that a client can use. The JDK's server reads these system properties once,
- * when its classes load, so they must be set before that. A property that the operator has already set keeps its value.
+ * when its classes load, so they must be set before that. A property that the operator has already
+ * set keeps its value.
  */
 final class ServerLimits {
 

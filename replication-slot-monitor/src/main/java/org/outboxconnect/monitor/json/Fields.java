@@ -70,7 +70,8 @@ record Fields(JsonGenerator json) {
   }
 
   /**
-   * Writes a number. JSON has no infinity, so an infinite value is written as null. {@link #endless} adds a second field that says whether the value is infinite.
+   * Writes a number. JSON has no infinity, so an infinite value is written as null. {@link
+   * #endless} adds a second field that says whether the value is infinite.
    */
   Fields number(String name, @Nullable Double value) throws IOException {
     if (value == null || value.isInfinite() || value.isNaN()) {
@@ -84,7 +85,8 @@ record Fields(JsonGenerator json) {
   }
 
   /**
-   * Writes a number of seconds that may be infinite, as the fields {@code <name>_seconds} and {@code <name>_infinite}. For an infinite value, the first field is null and the second is true.
+   * Writes a number of seconds that may be infinite, as the fields {@code <name>_seconds} and
+   * {@code <name>_infinite}. For an infinite value, the first field is null and the second is true.
    */
   Fields endless(String name, @Nullable Double seconds) throws IOException {
     return number(name + "_seconds", seconds)

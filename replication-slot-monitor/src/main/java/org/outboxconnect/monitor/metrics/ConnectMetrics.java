@@ -75,7 +75,11 @@ final class ConnectMetrics {
 
   private ConnectMetrics() {}
 
-  /** Converts a state that Connect reports to a label value. A state that is not in the list, such as a state of a later Connect version, becomes {@code unknown}, so that the label has a fixed set of values. */
+  /**
+   * Converts a state that Connect reports to a label value. A state that is not in the list, such
+   * as a state of a later Connect version, becomes {@code unknown}, so that the label has a fixed
+   * set of values.
+   */
   private static String state(String told, List<String> states) {
     String state = told.toLowerCase(Locale.ROOT);
     return states.contains(state) ? state : UNKNOWN;

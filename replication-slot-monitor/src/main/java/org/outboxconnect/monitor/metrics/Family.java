@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param type type in OpenMetrics
  * @param unit its unit; null if it has none
  * @param help its help text, a sentence without a full stop
- * @param labels the names of its labels; for a state set, they include the label that holds the state
+ * @param labels the names of its labels; for a state set, they include the label that holds the
+ *     state
  * @param lasting whether its series keep their last value while the status is stale
  */
 record Family(
@@ -40,7 +41,9 @@ record Family(
 
   MetricFamilyDescriptor descriptor() {
     LinkedHashSet<String> declared = new LinkedHashSet<>(labels);
-    declared.remove(name); // A state set keeps its state in a label that is named after the metric. The Prometheus client adds that label itself.
+    declared.remove(
+        name); // A state set keeps its state in a label that is named after the metric. The
+    // Prometheus client adds that label itself.
     return MetricFamilyDescriptor.of(type, metadata(), declared);
   }
 

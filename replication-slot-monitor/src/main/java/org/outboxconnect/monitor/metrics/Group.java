@@ -22,8 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metrics about one kind of object, which share their labels. An object is stale if its server has not been polled successfully for several intervals. Measurements are omitted while the object is stale or the value is unknown. Metrics that report a state keep their last value, so that an alert about
- * a lost slot does not resolve when the server goes down.
+ * The metrics about one kind of object, which share their labels. An object is stale if its server
+ * has not been polled successfully for several intervals. Measurements are omitted while the object
+ * is stale or the value is unknown. Metrics that report a state keep their last value, so that an
+ * alert about a lost slot does not resolve when the server goes down.
  *
  * @param <T> the type of the measured object
  */
@@ -115,7 +117,9 @@ final class Group<T> {
   }
 
   /**
-   * Adds an info metric, which reports text values, such as a version, in extra labels. {@code facts} has the names of those labels. The metric is omitted for an object for which {@code values} returns an empty list, which means that the values are unknown.
+   * Adds an info metric, which reports text values, such as a version, in extra labels. {@code
+   * facts} has the names of those labels. The metric is omitted for an object for which {@code
+   * values} returns an empty list, which means that the values are unknown.
    */
   Group<T> info(String name, String help, List<String> facts, Function<T, List<String>> values) {
     Family family =

@@ -96,7 +96,10 @@ final class MonitorMetrics {
               "Time of the last server event of this kind, such as a role change",
               happening -> Numbers.timestamp(happening.event().at()));
 
-  /** The monitor's thresholds, paired with the name of one server. They are exported for each server, because several monitors with different thresholds can report to the same Prometheus. */
+  /**
+   * The monitor's thresholds, paired with the name of one server. They are exported for each
+   * server, because several monitors with different thresholds can report to the same Prometheus.
+   */
   record ServerThresholds(String server, Thresholds thresholds) {
 
     static List<ServerThresholds> of(MonitorStatus status) {
@@ -106,7 +109,10 @@ final class MonitorMetrics {
     }
   }
 
-  /** The outcome of one of the queries that the monitor runs on a server. It is unrelated to the CDC relay's probe rows. */
+  /**
+   * The outcome of one of the queries that the monitor runs on a server. It is unrelated to the CDC
+   * relay's probe rows.
+   */
   record Probe(String server, ProbeResult result) {
 
     static List<Probe> of(MonitorStatus status) {
@@ -121,7 +127,10 @@ final class MonitorMetrics {
     }
   }
 
-  /** The newest server event of one kind, such as a change between primary and standby. It is not an outbox event. */
+  /**
+   * The newest server event of one kind, such as a change between primary and standby. It is not an
+   * outbox event.
+   */
   record LatestEvent(String server, ServerStatus.Event event) {
 
     static List<LatestEvent> of(MonitorStatus status) {

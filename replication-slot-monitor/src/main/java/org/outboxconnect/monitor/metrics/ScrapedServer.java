@@ -32,7 +32,10 @@ record ScrapedServer(ServerStatus server, boolean stale) {
     return Optional.ofNullable(server.look());
   }
 
-  /** Returns one value that the last successful poll has read from the server, such as its last checkpoint. The result is empty if no poll has succeeded, or if that value could not be read. */
+  /**
+   * Returns one value that the last successful poll has read from the server, such as its last
+   * checkpoint. The result is empty if no poll has succeeded, or if that value could not be read.
+   */
   <T> Optional<T> known(Function<Surroundings, Reading<T>> reading) {
     return look().flatMap(look -> reading.apply(look.sample().around()).value());
   }

@@ -13,10 +13,13 @@ import org.outboxconnect.monitor.status.MonitorStatus;
 import org.outboxconnect.monitor.status.StatusBoard;
 
 /**
- * Exposes the monitor's current status, which the {@link StatusBoard} supplies, to a Prometheus registry at scrape time; a scrape queries no server. Thread-safe.
+ * Exposes the monitor's current status, which the {@link StatusBoard} supplies, to a Prometheus
+ * registry at scrape time; a scrape queries no server. Thread-safe.
  *
- * <p>An unknown value is absent, never 0. While a server is stale, which means that no recent poll of it has succeeded, its measurements are absent and
- * its states keep their last value. The number of label values is bounded, because they come only from the configuration, the servers' slots and constants in the code.
+ * <p>An unknown value is absent, never 0. While a server is stale, which means that no recent poll
+ * of it has succeeded, its measurements are absent and its states keep their last value. The number
+ * of label values is bounded, because they come only from the configuration, the servers' slots and
+ * constants in the code.
  */
 public final class StatusMetrics implements MultiCollector {
 
@@ -40,10 +43,12 @@ public final class StatusMetrics implements MultiCollector {
   private final StatusBoard board;
 
   /**
-   * A group of metrics, with its heading in the documentation and the function that finds the objects that it measures.
+   * A group of metrics, with its heading in the documentation and the function that finds the
+   * objects that it measures.
    *
    * @param title the heading
-   * @param group the definitions of the metrics, with their names and the functions that read their values
+   * @param group the definitions of the metrics, with their names and the functions that read their
+   *     values
    * @param things selects the measured objects from a status
    * @param <T> the type of those objects
    */

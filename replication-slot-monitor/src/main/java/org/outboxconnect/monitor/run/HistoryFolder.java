@@ -15,11 +15,16 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 import org.outboxconnect.monitor.history.HistoryFile;
 
-/** The directory of the history files, one per server, which keep the monitor's WAL measurements across restarts. This object locks the directory against other monitors until {@link #close} is called. */
+/**
+ * The directory of the history files, one per server, which keep the monitor's WAL measurements
+ * across restarts. This object locks the directory against other monitors until {@link #close} is
+ * called.
+ */
 final class HistoryFolder implements AutoCloseable {
 
   /**
-   * The name of the lock file. The file is never deleted. If it were deleted and created again, two monitors could each lock a different file of this name.
+   * The name of the lock file. The file is never deleted. If it were deleted and created again, two
+   * monitors could each lock a different file of this name.
    */
   static final String LOCK = "monitor.lock";
 
@@ -68,7 +73,9 @@ final class HistoryFolder implements AutoCloseable {
       Files.createDirectories(folder);
       tryOut(folder);
       for (Path one : made) {
-        Files.delete(one); // If it stayed, the directory would belong to the user who runs this check instead of the monitor's user.
+        Files.delete(
+            one); // If it stayed, the directory would belong to the user who runs this check
+        // instead of the monitor's user.
       }
     } catch (IOException | SecurityException refused) {
       throw unwritable(folder, refused);
@@ -86,7 +93,8 @@ final class HistoryFolder implements AutoCloseable {
     try {
       locked = channel.tryLock() != null;
     } catch (OverlappingFileLockException ofThisProcess) {
-      // This process already holds the lock. The code below reports that in the same way as a lock that another process holds.
+      // This process already holds the lock. The code below reports that in the same way as a lock
+      // that another process holds.
     } finally {
       if (!locked) {
         channel.close();

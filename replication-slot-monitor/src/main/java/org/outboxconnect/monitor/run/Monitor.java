@@ -45,7 +45,9 @@ public final class Monitor implements AutoCloseable {
   private final List<Consumer<MonitorStatus>> listeners = new CopyOnWriteArrayList<>();
 
   /**
-   * Counts the users of the Connect clients and the history directory. The users are each server's polling loop and this object. A poll can outlive {@link #close}, so whichever user finishes last closes those resources.
+   * Counts the users of the Connect clients and the history directory. The users are each server's
+   * polling loop and this object. A poll can outlive {@link #close}, so whichever user finishes
+   * last closes those resources.
    */
   private final AtomicInteger users;
 
@@ -67,7 +69,8 @@ public final class Monitor implements AutoCloseable {
    */
   public static Monitor start(MonitorConfig config, InstantSource clock) {
     Monitor monitor = new Monitor(config, clock);
-    // After each poll, a server's loop reports the status of all servers. No loop may therefore start before all servers are prepared.
+    // After each poll, a server's loop reports the status of all servers. No loop may therefore
+    // start before all servers are prepared.
     List<Runnable> starts = config.servers().stream().map(monitor::prepare).toList();
     starts.forEach(Runnable::run);
     return monitor;
@@ -174,7 +177,9 @@ public final class Monitor implements AutoCloseable {
   }
 
   /**
-   * Whether every server is being polled, successfully or not. Returns false if a polling thread has died or a poll hangs beyond all deadlines. Only a restart of the monitor helps in that case.
+   * Whether every server is being polled, successfully or not. Returns false if a polling thread
+   * has died or a poll hangs beyond all deadlines. Only a restart of the monitor helps in that
+   * case.
    */
   public boolean isAlive() {
     return loops.stream().allMatch(loop -> loop.isAlive(System.nanoTime()));

@@ -80,8 +80,8 @@ final class ServerWatch {
   }
 
   /**
-   * Saves the server's WAL measurements to its history file, so that they survive a restart. A failure, such as a full disk, causes one warning and does not stop the
-   * polls.
+   * Saves the server's WAL measurements to its history file, so that they survive a restart. A
+   * failure, such as a full disk, causes one warning and does not stop the polls.
    */
   void saveHistory() {
     savedAt = System.nanoTime();
@@ -107,13 +107,15 @@ final class ServerWatch {
     Reading<ServerSample> reading = poll.apply(processor.history());
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
-      // The connectors' offsets are read after the slots. If a slot is ahead of its connector's offset, the cause therefore cannot be that the offset was read too early.
+      // The connectors' offsets are read after the slots. If a slot is ahead of its connector's
+      // offset, the cause therefore cannot be that the offset was read too early.
       ServerSample sample = known.found().withConnectors(connectors.read(known.found()));
       SampleProcessor.Result result = processor.process(sample, took);
       connectors.judged(result.look().slots());
       succeeded(begin, result.look(), events(result));
     } else if (reading instanceof Reading.Unknown<ServerSample> unknown) {
-      connectors.ask(); // Still poll Kafka Connect, which may be reachable while the database is not.
+      connectors
+          .ask(); // Still poll Kafka Connect, which may be reachable while the database is not.
       failed(begin, unknown);
     }
   }

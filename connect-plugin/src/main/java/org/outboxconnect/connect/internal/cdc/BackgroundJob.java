@@ -26,7 +26,10 @@ final class BackgroundJob implements AutoCloseable {
     this.thread = thread;
   }
 
-  /** Creates an executor with one thread and room for one waiting request. A newer request replaces the waiting request. */
+  /**
+   * Creates an executor with one thread and room for one waiting request. A newer request replaces
+   * the waiting request.
+   */
   static ExecutorService newThread(String name) {
     return new ThreadPoolExecutor(
         1,

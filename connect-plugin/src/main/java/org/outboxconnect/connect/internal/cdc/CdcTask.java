@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The task of {@code OutboxCdcSource}: connects a {@link Relay} to the worker and to PostgreSQL.
- * Connect stores this class's name in each task's configuration, so the class must not be renamed or moved to another package.
+ * Connect stores this class's name in each task's configuration, so the class must not be renamed
+ * or moved to another package.
  */
 public final class CdcTask extends SourceTask {
 
@@ -55,7 +56,10 @@ public final class CdcTask extends SourceTask {
   /** Called by Connect. */
   public CdcTask() {}
 
-  /** Opens a database connection with the connector's login. The connector also uses this method for its {@code RestartChannel}, through which a task asks the connector for a restart. */
+  /**
+   * Opens a database connection with the connector's login. The connector also uses this method for
+   * its {@code RestartChannel}, through which a task asks the connector for a restart.
+   */
   public static Connection connect(CdcConfig config) throws SQLException {
     return CdcConnection.connect(config, config.driverProperties());
   }

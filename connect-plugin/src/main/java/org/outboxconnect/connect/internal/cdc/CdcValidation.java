@@ -25,7 +25,10 @@ import org.outboxconnect.smt.internal.plugin.SingleRelease;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers Connect's {@code config/validate} request for the CDC connector. It checks the settings first, and checks the database only if they are valid. */
+/**
+ * Answers Connect's {@code config/validate} request for the CDC connector. It checks the settings
+ * first, and checks the database only if they are valid.
+ */
 public final class CdcValidation {
 
   private static final Logger LOG = LoggerFactory.getLogger(CdcValidation.class);
@@ -95,8 +98,10 @@ public final class CdcValidation {
   }
 
   /**
-   * Replaces {@code on.violation=park} with {@code fail} while the outbox schema needs a migration before it can store a parked event. The setting is replaced instead of rejected, because whoever deploys the connector may not know the schema's version. {@link RecoveryWatch} restarts the task after the
-   * migration.
+   * Replaces {@code on.violation=park} with {@code fail} while the outbox schema needs a migration
+   * before it can store a parked event. The setting is replaced instead of rejected, because
+   * whoever deploys the connector may not know the schema's version. {@link RecoveryWatch} restarts
+   * the task after the migration.
    */
   static Map<String, String> withPossiblePolicy(Map<String, String> settings) {
     CdcConfig config = new CdcConfig(settings);

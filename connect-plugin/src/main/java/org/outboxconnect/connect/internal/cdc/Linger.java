@@ -5,10 +5,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the producer so that it sends larger requests, as its setting {@code linger.ms} would, but only while a backlog drains. Without such a delay, the producer sends a
- * few records per request, which triples the broker's CPU time per event.
+ * Delays the producer so that it sends larger requests, as its setting {@code linger.ms} would, but
+ * only while a backlog drains. Without such a delay, the producer sends a few records per request,
+ * which triples the broker's CPU time per event.
  *
- * <p>The producer sends its next request only after it has reported the previous request's records through {@code commitRecord}. This class delays that call, so that more records collect for the next request. The producer is never delayed if enough records to fill a request are already waiting for it.
+ * <p>The producer sends its next request only after it has reported the previous request's records
+ * through {@code commitRecord}. This class delays that call, so that more records collect for the
+ * next request. The producer is never delayed if enough records to fill a request are already
+ * waiting for it.
  */
 final class Linger {
 
@@ -19,7 +23,8 @@ final class Linger {
   static final int RECORDS = 1_500;
 
   /**
-   * The number of records that makes a poll large. The maximum delay is longer after a large poll, because a slow machine then needs more time to complete the next poll.
+   * The number of records that makes a poll large. The maximum delay is longer after a large poll,
+   * because a slow machine then needs more time to complete the next poll.
    */
   private static final int LARGE_POLL = 256;
 
@@ -46,7 +51,8 @@ final class Linger {
 
   /**
    * Counts a reported record, and delays the producer's thread during a backlog. Call it from
-   * {@code commitRecord}. An exactly-once worker calls {@code commitRecord} on the task's own thread, and this method never delays that thread.
+   * {@code commitRecord}. An exactly-once worker calls {@code commitRecord} on the task's own
+   * thread, and this method never delays that thread.
    */
   synchronized void reported() {
     unreported--;

@@ -11,7 +11,10 @@ import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a task keeps when it reconnects and begins a new {@link Session}: what it has sent, its metrics, and what it has logged. */
+/**
+ * What a task keeps when it reconnects and begins a new {@link Session}: what it has sent, its
+ * metrics, and what it has logged.
+ */
 final class Progress {
 
   private static final Logger LOG = LoggerFactory.getLogger(Progress.class);
@@ -37,14 +40,19 @@ final class Progress {
       counters.counter("possible-gaps-total", "Possible gaps that outbox_status has shown");
 
   /**
-   * The position of the last record handed to the task's send queue, the {@code SendGate}. When a new session begins, Kafka has already acknowledged that record, because the task waits for the acknowledgment before it reconnects.
+   * The position of the last record handed to the task's send queue, the {@code SendGate}. When a
+   * new session begins, Kafka has already acknowledged that record, because the task waits for the
+   * acknowledgment before it reconnects.
    */
   Position sent = Position.NONE;
 
   private List<String> warnings = List.of();
   private List<String> gaps = List.of();
 
-  /** Logs the warnings and possible gaps that a database check has found, except those that the previous check had found too. */
+  /**
+   * Logs the warnings and possible gaps that a database check has found, except those that the
+   * previous check had found too.
+   */
   synchronized void report(Findings findings) {
     for (String warning : findings.warnings()) {
       if (!warnings.contains(warning)) {

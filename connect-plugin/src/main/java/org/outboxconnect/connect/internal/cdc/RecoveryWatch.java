@@ -19,10 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats the task's database checks in the connector, and restarts the task when failed checks pass again or fail for another reason. Connect itself never restarts a failed task, and never updates the error in its status. A task fails only after its checks have failed for two heartbeat intervals, and this class repeats them once per interval, so it always sees the failure too.
+ * Repeats the task's database checks in the connector, and restarts the task when failed checks
+ * pass again or fail for another reason. Connect itself never restarts a failed task, and never
+ * updates the error in its status. A task fails only after its checks have failed for two heartbeat
+ * intervals, and this class repeats them once per interval, so it always sees the failure too.
  *
  * <p>A restarted task gets the current password from its config provider, but a running connector
- * does not. While the connector's login is rejected, this class cannot run the checks. It then watches the task's offset instead, and restarts the task if that offset stops changing. The same applies to a rejected login token, because the authentication plugin may need a new secret from a config provider.
+ * does not. While the connector's login is rejected, this class cannot run the checks. It then
+ * watches the task's offset instead, and restarts the task if that offset stops changing. The same
+ * applies to a rejected login token, because the authentication plugin may need a new secret from a
+ * config provider.
  */
 public final class RecoveryWatch implements AutoCloseable {
 

@@ -19,7 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads records from the slot and adds them to the task's gate, the {@code SendGate} that queues them for Connect. It opens one {@link Session} per database connection, and decides after each failure whether to open another or to fail the task. It does no I/O of its own, and starts no thread.
+ * Reads records from the slot and adds them to the task's gate, the {@code SendGate} that queues
+ * them for Connect. It opens one {@link Session} per database connection, and decides after each
+ * failure whether to open another or to fail the task. It does no I/O of its own, and starts no
+ * thread.
  */
 final class Relay {
 
@@ -55,7 +58,8 @@ final class Relay {
   void fillGate(Admission admission) throws InterruptedException {
     Session current = session;
     if (current == null) {
-      // Reconnect only when Kafka has acknowledged the previous session's records. Under exactly-once, the stored offset from which the next session resumes has to include them.
+      // Reconnect only when Kafka has acknowledged the previous session's records. Under
+      // exactly-once, the stored offset from which the next session resumes has to include them.
       if (ticker.nanos() - nextAttempt >= 0 && lastReceipt.isAcknowledged()) {
         connect();
       } else {
@@ -83,7 +87,10 @@ final class Relay {
     current.sent(records, lastReceipt);
   }
 
-  /** Opens a session. If that fails for a reason that may pass, a later call of {@link #fillGate} tries again. Any other failure is thrown. */
+  /**
+   * Opens a session. If that fails for a reason that may pass, a later call of {@link #fillGate}
+   * tries again. Any other failure is thrown.
+   */
   void connect() {
     try {
       Session opened = new Session(services);
@@ -123,7 +130,10 @@ final class Relay {
   }
 
   /**
-   * Whether the checks of the database have been failing for long enough to fail the task. The task does not fail at once, because an operator may be in the middle of a repair. The delay also lets {@link RecoveryWatch} see the same failure, so that it restarts the task when the checks pass again.
+   * Whether the checks of the database have been failing for long enough to fail the task. The task
+   * does not fail at once, because an operator may be in the middle of a repair. The delay also
+   * lets {@link RecoveryWatch} see the same failure, so that it restarts the task when the checks
+   * pass again.
    */
   private boolean hasBeenBlockedTooLong() {
     if (blockedSince == null) {
@@ -159,7 +169,11 @@ final class Relay {
     return current == null ? Observation.Parking.FINAL : current.parkingOf(record);
   }
 
-  /** Parks a record that has caused the task to fail, so that the restarted task can continue past it. If no session is open, the record cannot be parked, and the restarted task fails on the same record again. */
+  /**
+   * Parks a record that has caused the task to fail, so that the restarted task can continue past
+   * it. If no session is open, the record cannot be parked, and the restarted task fails on the
+   * same record again.
+   */
   void park(SourceRecord record, Culprit culprit) {
     Session current = session;
     if (current != null) {

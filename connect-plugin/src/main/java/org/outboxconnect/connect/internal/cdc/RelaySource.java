@@ -49,7 +49,10 @@ final class RelaySource implements EventSource {
     this.mayReroute = parks && !connector.hasOnlyKnownSmts();
   }
 
-  /** Creates the state for parking events. Returns null unless the connector is configured with {@code on.violation=park}. */
+  /**
+   * Creates the state for parking events. Returns null unless the connector is configured with
+   * {@code on.violation=park}.
+   */
   @Nullable Parking parking(Delivery delivery, Parking.Counters counters) {
     if (!parks) {
       return null;
@@ -88,7 +91,11 @@ final class RelaySource implements EventSource {
     return true;
   }
 
-  /** Returns the records to send. It omits a test event of {@code outboxctl} if the producer may be unable to write to its topic, because that event would block all others. It also notes each payload's format in the record's headers. */
+  /**
+   * Returns the records to send. It omits a test event of {@code outboxctl} if the producer may be
+   * unable to write to its topic, because that event would block all others. It also notes each
+   * payload's format in the record's headers.
+   */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
     List<SourceRecord> admitted = new ArrayList<>(records.size());
@@ -97,14 +104,17 @@ final class RelaySource implements EventSource {
         admitted.add(record);
       }
     }
-    if (!parks) { // With on.violation=park, the class Triage has already noted the formats, because it needs them to check the rules of the SMT OutboxGuard.
+    if (!parks) { // With on.violation=park, the class Triage has already noted the formats, because
+      // it needs them to check the rules of the SMT OutboxGuard.
       admitted.forEach(formats::note);
     }
     return admitted;
   }
 
   /**
-   * Detects that an SMT has sent an event to an unexpected topic. This method does not tell the relay whether Kafka has acknowledged the record. The relay learns that from the {@code Receipt} that the task's send queue, the {@code SendGate}, returns for each batch.
+   * Detects that an SMT has sent an event to an unexpected topic. This method does not tell the
+   * relay whether Kafka has acknowledged the record. The relay learns that from the {@code Receipt}
+   * that the task's send queue, the {@code SendGate}, returns for each batch.
    */
   @Override
   public void settled(

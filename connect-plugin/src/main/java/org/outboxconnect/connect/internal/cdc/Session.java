@@ -37,15 +37,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams the slot from one server, from connecting until anything fails. The next session may reach another server at the
- * same address, so nothing that was learned here is carried over.
+ * Streams the slot from one server, from connecting until anything fails. The next session may
+ * reach another server at the same address, so nothing that was learned here is carried over.
  */
 final class Session implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Session.class);
 
   /**
-   * The pause between two batches of safety copies that are restored or deleted. It lets the task's thread use the database connection, which that thread shares with the background jobs.
+   * The pause between two batches of safety copies that are restored or deleted. It lets the task's
+   * thread use the database connection, which that thread shares with the background jobs.
    */
   private static final long SETTLE_PAUSE_MILLIS = 5;
 
@@ -63,7 +64,9 @@ final class Session implements AutoCloseable {
   private volatile boolean mayConfirm;
 
   /**
-   * Whether the last periodic check of the database was skipped because it could not get a lock. While this is true, no position is confirmed to the slot, because the check might have found a reason to keep the slot's WAL.
+   * Whether the last periodic check of the database was skipped because it could not get a lock.
+   * While this is true, no position is confirmed to the slot, because the check might have found a
+   * reason to keep the slot's WAL.
    */
   private volatile boolean isCheckSkipped;
 
@@ -92,9 +95,12 @@ final class Session implements AutoCloseable {
     Findings checked = store.register();
     findings = checked;
     store.probes().beginRound();
-    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check has to come first: takeSpilled, below, makes this session the only reader of the spilled changes, and would thereby end another session that is still streaming.
+    // Make sure that nobody is reading the slot; this call throws if the slot is in use. The check
+    // has to come first: takeSpilled, below, makes this session the only reader of the spilled
+    // changes, and would thereby end another session that is still streaming.
     store.slot().idlePosition();
-    // If the slot has skipped events, restore them from their safety copies before streaming, because they precede all events that the slot still has.
+    // If the slot has skipped events, restore them from their safety copies before streaming,
+    // because they precede all events that the slot still has.
     while (store.settleCopies(checked) == CdcStore.CopiesLeft.TO_RESTORE) {
       services.ticker().sleep(SETTLE_PAUSE_MILLIS);
     }
@@ -120,7 +126,8 @@ final class Session implements AutoCloseable {
     ChangeStream changes = store.stream(origin);
     stream.set(changes);
     if (spills != null) {
-      // The offsets of spilled changes get an empty session ID, so that they are never confirmed to the slot.
+      // The offsets of spilled changes get an empty session ID, so that they are never confirmed to
+      // the slot.
       ChangeDecoder decoder =
           new ChangeDecoder(config, store.catalog(), new Position.Origin(origin.source(), "", 0));
       spilled = new SpilledStream(changes, spills, decoder, services.ticker(), progress.unspilled);
@@ -143,7 +150,13 @@ final class Session implements AutoCloseable {
     }
     return switch (HeldSince.of(offset, store, checked, id)) {
       case NOTHING -> offset;
-      // More events have been held since this offset was created. When the slot repeats an event that is already held, that event moves to the end of outbox_held. A session that resumed before this offset may therefore have moved only some of an aggregate's events. To restore their order, drop the offset, so that the slot repeats all its events. Under exactly-once, every session has resumed at the stored offset, so the offset can be kept. The exception is an offset that was stored while spilled changes were waiting (isBesideSpill), which is dropped too.
+      // More events have been held since this offset was created. When the slot repeats an event
+      // that is already held, that event moves to the end of outbox_held. A session that resumed
+      // before this offset may therefore have moved only some of an aggregate's events. To restore
+      // their order, drop the offset, so that the slot repeats all its events. Under exactly-once,
+      // every session has resumed at the stored offset, so the offset can be kept. The exception is
+      // an offset that was stored while spilled changes were waiting (isBesideSpill), which is
+      // dropped too.
       case APPENDED -> config.requiresExactlyOnce() && !isBesideSpill ? offset : Position.NONE;
       case UNDONE ->
           slot.rejectOffset(
@@ -152,7 +165,9 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Returns the next records, and requests a heartbeat if one is due. The caller adds the records to the task's send queue, the {@code SendGate}, and calls {@link #sent}. A task that is not polled writes no heartbeat.
+   * Returns the next records, and requests a heartbeat if one is due. The caller adds the records
+   * to the task's send queue, the {@code SendGate}, and calls {@link #sent}. A task that is not
+   * polled writes no heartbeat.
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException {
     store.throwIfShutDown();
@@ -175,7 +190,11 @@ final class Session implements AutoCloseable {
     }
   }
 
-  /** Passes on the receipt for the last poll's records, which shows when Kafka has acknowledged them. Only after that acknowledgment are fallback rows, held events and spilled changes deleted from the database, and heartbeats counted as delivered. */
+  /**
+   * Passes on the receipt for the last poll's records, which shows when Kafka has acknowledged
+   * them. Only after that acknowledgment are fallback rows, held events and spilled changes deleted
+   * from the database, and heartbeats counted as delivered.
+   */
   void sent(List<SourceRecord> records, Receipt receipt) {
     for (SourceRecord record : records) {
       if (record instanceof Flag.FlaggedRecord flagged) {
@@ -192,7 +211,10 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Runs one round of periodic work: it checks the database, writes a heartbeat, and settles safety copies, which means restoring or deleting them. If a step cannot get a lock, the round ends early, because each step relies on those before it. While no heartbeats are written, writers start to store safety copies, and none of those is deleted.
+   * Runs one round of periodic work: it checks the database, writes a heartbeat, and settles safety
+   * copies, which means restoring or deleting them. If a step cannot get a lock, the round ends
+   * early, because each step relies on those before it. While no heartbeats are written, writers
+   * start to store safety copies, and none of those is deleted.
    */
   private void heartbeat(long acknowledgedMicros) throws SQLException, InterruptedException {
     isCheckSkipped = !store.runUnlessLocked(this::check);
@@ -214,7 +236,10 @@ final class Session implements AutoCloseable {
     store.probes().beginRound();
   }
 
-  /** Restores or deletes one batch of safety copies, and returns whether another batch should follow. */
+  /**
+   * Restores or deletes one batch of safety copies, and returns whether another batch should
+   * follow.
+   */
   private boolean settleCopies(Findings checked) throws SQLException {
     AtomicBoolean areCopiesLeft = new AtomicBoolean();
     return store.runUnlessLocked(
@@ -294,7 +319,8 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Polls the stream for up to two seconds, and returns whether it fails because PostgreSQL cannot decode the slot's WAL. The slot can become inactive before the stream has reported why.
+   * Polls the stream for up to two seconds, and returns whether it fails because PostgreSQL cannot
+   * decode the slot's WAL. The slot can become inactive before the stream has reported why.
    */
   private boolean streamEndedUndecodable() {
     ChangeStream ended = stream.get();

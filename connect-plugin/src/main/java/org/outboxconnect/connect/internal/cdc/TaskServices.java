@@ -16,9 +16,11 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * All that a {@link Relay} needs from outside. {@link CdcTask} supplies PostgreSQL, the worker and
  * the system's time; the simulation in the tests supplies substitutes.
  *
- * @param storedOffset reads the offset that Connect has stored; {@link Position#NONE} if there is none
+ * @param storedOffset reads the offset that Connect has stored; {@link Position#NONE} if there is
+ *     none
  * @param threads creates an executor with one thread, which has the given name
- * @param parking the state for parking events; null unless the connector is configured with {@code on.violation=park}
+ * @param parking the state for parking events; null unless the connector is configured with {@code
+ *     on.violation=park}
  */
 record TaskServices(
     CdcConfig config,
@@ -30,7 +32,10 @@ record TaskServices(
     Progress progress,
     @Nullable Parking parking) {
 
-  /** Opens connections to the primary's address. Each connection may reach a different server, for example after a failover. */
+  /**
+   * Opens connections to the primary's address. Each connection may reach a different server, for
+   * example after a failover.
+   */
   interface Database {
     CdcStore connect() throws SQLException;
   }

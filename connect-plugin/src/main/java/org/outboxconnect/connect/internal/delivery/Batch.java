@@ -9,13 +9,17 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * The list of records that a poll returns. Its iterator tracks how far Connect has got in the list. Connect transforms and sends
- * each record before it asks for the next one, and leaves a batch unfinished only when the task
- * fails. Connect does not tell the task about that failure, and does not call {@code poll} again.
+ * The list of records that a poll returns. Its iterator tracks how far Connect has got in the list.
+ * Connect transforms and sends each record before it asks for the next one, and leaves a batch
+ * unfinished only when the task fails. Connect does not tell the task about that failure, and does
+ * not call {@code poll} again.
  */
 final class Batch extends AbstractList<SourceRecord> {
 
-  /** A listener that is told, on the task's thread, how far Connect has got in the batch. Its methods can throw to fail the task. */
+  /**
+   * A listener that is told, on the task's thread, how far Connect has got in the batch. Its
+   * methods can throw to fail the task.
+   */
   interface Follower {
     void recordBegins(SourceRecord record);
 
@@ -44,13 +48,19 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Notes that a record was refused. If the cause is an outage, that is, a problem that does not lie in the record itself, the batch ends early. If it continued, each further send could block while waiting for metadata, and its record would overtake the refused one if the outage ended meanwhile.
+   * Notes that a record was refused. If the cause is an outage, that is, a problem that does not
+   * lie in the record itself, the batch ends early. If it continued, each further send could block
+   * while waiting for metadata, and its record would overtake the refused one if the outage ended
+   * meanwhile.
    */
   void refused(Refusal latest) {
     refusal = latest;
   }
 
-  /** Whether Connect has interrupted the batch after a retriable error, and has taken the rest with {@link #subList}. */
+  /**
+   * Whether Connect has interrupted the batch after a retriable error, and has taken the rest with
+   * {@link #subList}.
+   */
   boolean isSplit() {
     return isSplit;
   }

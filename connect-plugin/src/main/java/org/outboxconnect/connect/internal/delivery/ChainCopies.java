@@ -28,8 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries records on a {@link ChainCopy}, a second instance of the connector's SMTs and converters. Such a trial is called a probe, and runs in a thread that this class can abandon. This class keeps the copy until the task stops, because closing an SMT can close resources that all its instances share, including the instance that Connect uses. Only a copy that
- * hangs is replaced. Thread-safe.
+ * Tries records on a {@link ChainCopy}, a second instance of the connector's SMTs and converters.
+ * Such a trial is called a probe, and runs in a thread that this class can abandon. This class
+ * keeps the copy until the task stops, because closing an SMT can close resources that all its
+ * instances share, including the instance that Connect uses. Only a copy that hangs is replaced.
+ * Thread-safe.
  */
 final class ChainCopies implements ChainProbe {
 
@@ -42,7 +45,8 @@ final class ChainCopies implements ChainProbe {
   private static final long CLOSE_MILLIS = 1_000;
 
   /**
-   * The maximum number of probe threads, which limits how often a hanging copy is replaced. Each replacement needs a new thread, because a plugin that hangs never releases its thread.
+   * The maximum number of probe threads, which limits how often a hanging copy is replaced. Each
+   * replacement needs a new thread, because a plugin that hangs never releases its thread.
    */
   private static final int MAX_THREADS = 16;
 
@@ -62,7 +66,10 @@ final class ChainCopies implements ChainProbe {
   private final Executor background;
   private final boolean isEnabled;
 
-  /** Lets only one probe run at a time. The lock is fair, so that a call of {@link #diagnose} waits for only one other probe. */
+  /**
+   * Lets only one probe run at a time. The lock is fair, so that a call of {@link #diagnose} waits
+   * for only one other probe.
+   */
   private final Lock turn = new ReentrantLock(true);
 
   /** The probe threads. The last one is in use, and the others have hung. */
@@ -95,7 +102,10 @@ final class ChainCopies implements ChainProbe {
     }
     try {
       var result = new AtomicReference<>(Diagnosis.UNKNOWN);
-      SourceRecord unchanged = RecordCopies.of(record); // Give the probe a copy of the record, because a probe that hangs could still use the record after this call has returned.
+      SourceRecord unchanged =
+          RecordCopies.of(
+              record); // Give the probe a copy of the record, because a probe that hangs could
+      // still use the record after this call has returned.
       idleThread()
           .ifPresent(
               thread -> thread.runAndWait(copy -> tryOn(copy, unchanged, result::set), MAX_MILLIS));
@@ -124,7 +134,8 @@ final class ChainCopies implements ChainProbe {
   }
 
   /**
-   * Passes a record through a copy of the chain. If the copy cannot be created and configured, the record is not blamed, because the cause may be a plugin that does not allow a second instance.
+   * Passes a record through a copy of the chain. If the copy cannot be created and configured, the
+   * record is not blamed, because the cause may be a plugin that does not allow a second instance.
    *
    * @param soFar receives the diagnosis that applies if the attempt is abandoned at that point
    */
@@ -134,7 +145,8 @@ final class ChainCopies implements ChainProbe {
       copy.configure();
       soFar.accept(HANGS);
       Diagnosis first = attempt(copy, record);
-      // Try a second time before blaming the record. On the first attempt, a plugin can hide a broken connection behind an exception of its own.
+      // Try a second time before blaming the record. On the first attempt, a plugin can hide a
+      // broken connection behind an exception of its own.
       soFar.accept(first.kind() == Kind.REPEATED ? attempt(copy, record) : first);
     } catch (Exception | LinkageError e) {
       LOG.warn("Cannot copy the SMTs and converters to try an event: {}", diagnosisOf(e).cause());

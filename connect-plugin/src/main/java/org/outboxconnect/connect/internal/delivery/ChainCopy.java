@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * New instances of a connector's SMTs and converters, on which a record is tried without being
- * sent. The copy is needed because Connect does not show a task the exceptions of the real instances, and because a real retry can fail the task. A
- * converter that only the worker's properties name is unknown to the task, and is left out.
+ * sent. The copy is needed because Connect does not show a task the exceptions of the real
+ * instances, and because a real retry can fail the task. A converter that only the worker's
+ * properties name is unknown to the task, and is left out.
  */
 final class ChainCopy implements AutoCloseable {
 
@@ -150,13 +151,15 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates an instance of a plugin. This plugin's own class loader is enough for that, because its parent finds the worker's other plugins, by class name or by alias.
+   * Creates an instance of a plugin. This plugin's own class loader is enough for that, because its
+   * parent finds the worker's other plugins, by class name or by alias.
    */
   private Object create(String type) throws ReflectiveOperationException {
     Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);
     if (!plugin.getName().matches("(org\\.outboxconnect|io\\.debezium)\\..*")
         && Stream.of(plugin.getMethods()).anyMatch(m -> m.getName().equals("withPluginMetrics"))) {
-      // Do not copy a third-party plugin that uses plugin metrics. Only the worker can supply those metrics, and without them the copy could fail for every record.
+      // Do not copy a third-party plugin that uses plugin metrics. Only the worker can supply those
+      // metrics, and without them the copy could fail for every record.
       throw new InstantiationException(type);
     }
     Thread.currentThread().setContextClassLoader(plugin.getClassLoader());

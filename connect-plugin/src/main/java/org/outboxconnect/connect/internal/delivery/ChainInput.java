@@ -4,7 +4,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a copy of the last record that Connect has taken, so that changes which the SMTs make to that record can be undone. The original is needed to diagnose or park a record that has failed. One copy is enough, because only the last record is ever diagnosed or parked: the task sends no later record while it waits for the outcome of an event that Kafka may refuse.
+ * Keeps a copy of the last record that Connect has taken, so that changes which the SMTs make to
+ * that record can be undone. The original is needed to diagnose or park a record that has failed.
+ * One copy is enough, because only the last record is ever diagnosed or parked: the task sends no
+ * later record while it waits for the outcome of an event that Kafka may refuse.
  */
 final class ChainInput {
 
@@ -14,18 +17,21 @@ final class ChainInput {
   private volatile @Nullable Taken last;
 
   /**
-   * Copies records only if the chain has third-party SMTs, because our own SMTs leave their input unchanged.
+   * Copies records only if the chain has third-party SMTs, because our own SMTs leave their input
+   * unchanged.
    */
   ChainInput(boolean hasForeignSmts) {
     this.hasForeignSmts = hasForeignSmts;
   }
 
   /** Saves a copy of the record. Call it before Connect passes the record to the SMTs. */
-  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
+  @SuppressWarnings(
+      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   void remember(SourceRecord record) {
     Taken taken = last;
     if (taken != null && taken.record == record) {
-      restore(); // Connect takes a record again if it could not create the record's topic. Undo the changes from the SMTs' first run.
+      restore(); // Connect takes a record again if it could not create the record's topic. Undo the
+      // changes from the SMTs' first run.
     } else if (hasForeignSmts) {
       last = new Taken(record, RecordCopies.of(record));
     }

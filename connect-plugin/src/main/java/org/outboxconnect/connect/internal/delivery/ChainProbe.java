@@ -4,7 +4,10 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.Diagnosis;
 
-/** Tries a record on the connector's SMTs and converters, without sending it. Such a trial is called a probe here; it is unrelated to the CDC relay's probe rows. */
+/**
+ * Tries a record on the connector's SMTs and converters, without sending it. Such a trial is called
+ * a probe here; it is unrelated to the CDC relay's probe rows.
+ */
 public interface ChainProbe {
 
   /** The setting of both connectors that turns these probes off. */
@@ -15,11 +18,15 @@ public interface ChainProbe {
       "Whether the task passes a failed event through a second instance of each SMT and converter, to name the exception and to learn when a retry can succeed. Turn it off if a plugin has side effects, or allows only one instance.";
 
   /**
-   * Tries a record, and returns how it fails. It waits up to ten seconds for another probe to finish, and then up to ten seconds for its own.
+   * Tries a record, and returns how it fails. It waits up to ten seconds for another probe to
+   * finish, and then up to ten seconds for its own.
    */
   Diagnosis diagnose(SourceRecord record);
 
-  /** Tries a record in the background, without blocking. The future completes with false if the record certainly fails, and with true if it may pass. */
+  /**
+   * Tries a record in the background, without blocking. The future completes with false if the
+   * record certainly fails, and with true if it may pass.
+   */
   CompletableFuture<Boolean> mayPass(SourceRecord record);
 
   /** Closes the SMTs and converters that it has created. Call it when the task stops. */

@@ -7,7 +7,11 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
 /**
- * What a task infers about its worker, because Connect's API does not say it. This class, {@link Batch} and {@link ProducerLink} are the only code that depends on how Connect is implemented. This class only observes, and decides nothing. A record counts as <i>skipped</i> if an SMT or a converter has thrown an exception for it, and Connect has continued with the next record. Each inference, its reason and its test are in
+ * What a task infers about its worker, because Connect's API does not say it. This class, {@link
+ * Batch} and {@link ProducerLink} are the only code that depends on how Connect is implemented.
+ * This class only observes, and decides nothing. A record counts as <i>skipped</i> if an SMT or a
+ * converter has thrown an exception for it, and Connect has continued with the next record. Each
+ * inference, its reason and its test are in
  * docs/development/rationale.md#what-does-the-task-infer-about-connect. Any thread may use its
  * queries.
  */
@@ -79,7 +83,9 @@ final class ConnectWorker {
   }
 
   /**
-   * Called when Connect has finished with a record. If the record has not reached the producer, this method checks whether Connect has skipped it. The check cannot wait for {@code commitRecord}, because an exactly-once worker reports a skipped record too late.
+   * Called when Connect has finished with a record. If the record has not reached the producer,
+   * this method checks whether Connect has skipped it. The check cannot wait for {@code
+   * commitRecord}, because an exactly-once worker reports a skipped record too late.
    */
   void recordEnds() {
     if (link != null && !link.hasSentRecord()) {
@@ -93,7 +99,9 @@ final class ConnectWorker {
       return;
     }
     double count = taskErrors.value(SKIPPED);
-    // If Connect cancels a task while it is retrying a record, every version of Connect drops that record and removes the metric of skipped records. A missing or lower count therefore also means that the record was skipped.
+    // If Connect cancels a task while it is retrying a record, every version of Connect drops that
+    // record and removes the metric of skipped records. A missing or lower count therefore also
+    // means that the record was skipped.
     isCancelled |=
         (Double.isNaN(count) && countsSkipped)
             || count < skippedRecords
@@ -103,15 +111,17 @@ final class ConnectWorker {
   }
 
   /**
-   * Whether an SMT or a converter has just thrown an exception that Connect tolerates. Connect reports such a record to the task in the same way as a record that a filter has dropped. Before version 4.0, Connect always tolerates a {@code
-   * RetriableException}.
+   * Whether an SMT or a converter has just thrown an exception that Connect tolerates. Connect
+   * reports such a record to the task in the same way as a record that a filter has dropped. Before
+   * version 4.0, Connect always tolerates a {@code RetriableException}.
    */
   boolean isSkipping() {
     return hasSkippedCurrent && isTaskThread() && unfinished() != null;
   }
 
   /** Whether an SMT has just dropped this record, without an exception. */
-  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
+  @SuppressWarnings(
+      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean hasDropped(SourceRecord record) {
     return link != null
         && !link.hasSentRecord()
@@ -145,14 +155,19 @@ final class ConnectWorker {
   }
 
   /**
-   * Forgets the last batch. That is safe at the start of a poll, because Connect sends the rest of an interrupted batch before it polls again.
+   * Forgets the last batch. That is safe at the start of a poll, because Connect sends the rest of
+   * an interrupted batch before it polls again.
    */
   void forgetBatch() {
     batch = null;
   }
 
   /**
-   * Returns the cause for a record that {@code commitRecord} reports without metadata. If that report comes on the task's thread, the record has not reached the broker. Without {@code OutboxInterceptor}, the producer's error is unknown. The refusal then counts as an outage, which would affect any record of the topic, only if it came from the broker and the record is too small to have been refused for its size.
+   * Returns the cause for a record that {@code commitRecord} reports without metadata. If that
+   * report comes on the task's thread, the record has not reached the broker. Without {@code
+   * OutboxInterceptor}, the producer's error is unknown. The refusal then counts as an outage,
+   * which would affect any record of the topic, only if it came from the broker and the record is
+   * too small to have been refused for its size.
    */
   Refusal takeRefusal(boolean isSmall) {
     Refusal refusal =
@@ -168,13 +183,15 @@ final class ConnectWorker {
    * Whether Connect has closed the producer, which it does when it has given up waiting for a task.
    */
   boolean hasClosedProducer() {
-    // Prefer what the interceptor has seen. Missing metrics are weaker evidence, because the previous task's producer also removes them if it closes late.
+    // Prefer what the interceptor has seen. Missing metrics are weaker evidence, because the
+    // previous task's producer also removes them if it closes late.
     return link != null ? link.isClosed() : hadMetrics && Double.isNaN(metrics.errors());
   }
 
   /**
-   * Whether the task's thread is blocked in a send to a topic that the producer does not know.
-   * It inspects the thread's stack, because without the interceptor no documented API shows that state.
+   * Whether the task's thread is blocked in a send to a topic that the producer does not know. It
+   * inspects the thread's stack, because without the interceptor no documented API shows that
+   * state.
    */
   boolean isWaitingForMetadata() {
     return hasFrame(frame -> frame.getMethodName().equals("waitOnMetadata"));

@@ -11,14 +11,17 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Tracks what has passed this task's SMTs and converters, and which events Connect has skipped because an SMT or a converter threw an exception.
- * Thread-safe.
+ * Tracks what has passed this task's SMTs and converters, and which events Connect has skipped
+ * because an SMT or a converter threw an exception. Thread-safe.
  */
 final class Deliveries {
 
   private static final int MAX_TOPICS = 10_000;
 
-  /** The IDs of a topic's events that were skipped in succession since its last delivery, and the diagnosis of the last of them. */
+  /**
+   * The IDs of a topic's events that were skipped in succession since its last delivery, and the
+   * diagnosis of the last of them.
+   */
   private record Skips(Set<String> inARow, Diagnosis last) {}
 
   /** The highest partition of each topic that has acknowledged an event. */
@@ -78,14 +81,20 @@ final class Deliveries {
     return new Observation.Skipped(diagnosis, inARow.size(), othersPass);
   }
 
-  /** Returns the diagnosis of the topic's last skipped event if a network error caused that failure, and an empty result otherwise. */
+  /**
+   * Returns the diagnosis of the topic's last skipped event if a network error caused that failure,
+   * and an empty result otherwise.
+   */
   Optional<Diagnosis> unreachableServiceOf(String topic) {
     return Optional.ofNullable(skipped.get(topic))
         .map(Skips::last)
         .filter(last -> last.kind() == Diagnosis.Kind.UNREACHABLE);
   }
 
-  /** Resets the count of a topic's consecutive skipped events. Call it when the task begins to hold all events of that topic. */
+  /**
+   * Resets the count of a topic's consecutive skipped events. Call it when the task begins to hold
+   * all events of that topic.
+   */
   void beginRow(String topic) {
     skipped.computeIfPresent(topic, (same, skips) -> new Skips(new HashSet<>(), skips.last));
   }

@@ -22,7 +22,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a relay's records to Kafka. A task passes it Connect's four calls, {@link #poll}, {@link
- * #commitRecord}, {@link #commit} and {@link #stop}, and it calls the {@link EventSource} back to get records and to report their outcomes. The records wait in the <i>gate</i>, the {@link SendGate}, until Connect may send them. A topic is <i>held</i> while all its events have to wait. <p>A <i>suspect</i> is an event at which an earlier task has failed. To <i>probe</i> an event is to try it on a copy of the SMTs and converters; see {@link ChainProbe}.
+ * #commitRecord}, {@link #commit} and {@link #stop}, and it calls the {@link EventSource} back to
+ * get records and to report their outcomes. The records wait in the <i>gate</i>, the {@link
+ * SendGate}, until Connect may send them. A topic is <i>held</i> while all its events have to wait.
+ *
+ * <p>A <i>suspect</i> is an event at which an earlier task has failed. To <i>probe</i> an event is
+ * to try it on a copy of the SMTs and converters; see {@link ChainProbe}.
  */
 public final class Delivery {
 
@@ -79,7 +84,8 @@ public final class Delivery {
     this.supervisor =
         new Supervisor(
             connector, new Policy(resumes && worker.link != null, heartbeatTopic), outside);
-    // With transaction.boundary=interval, Connect reports the outcomes of records only once per interval, so the gate cannot wait for individual outcomes.
+    // With transaction.boundary=interval, Connect reports the outcomes of records only once per
+    // interval, so the gate cannot wait for individual outcomes.
     boolean tracksOutcomes = !has("transaction.boundary", "interval");
     History history = supervisor.history();
     this.gate =
@@ -102,7 +108,10 @@ public final class Delivery {
     outside.timers().repeat(REPORT_SECONDS, outside.feedback()::write);
   }
 
-  /** Whether every record goes to its expected topic. That is always assumed for a CDC task that parks, because such a task fails if an SMT chooses another topic. */
+  /**
+   * Whether every record goes to its expected topic. That is always assumed for a CDC task that
+   * parks, because such a task fails if an SMT chooses another topic.
+   */
   private boolean knowsTopics() {
     return source.resends()
         ? connector.transforms().isEmpty()
@@ -128,7 +137,8 @@ public final class Delivery {
 
   private void apply(History history) {
     long recently = outside.ticker().epochMillis() - RECENT_MILLIS;
-    // A probed event is sent alone, with no later event following it until its outcome is known. If it then has to be parked, no later event has overtaken it.
+    // A probed event is sent alone, with no later event following it until its outcome is known. If
+    // it then has to be parked, no later event has overtaken it.
     gate.isolate(
         record -> isSuspect(record) || probed.contains(record),
         history.topicsWith(History.Fault.REFUSING, recently));
@@ -149,7 +159,8 @@ public final class Delivery {
   }
 
   /**
-   * Returns the watch over the task's topics. It is empty unless the producer has {@code OutboxInterceptor}.
+   * Returns the watch over the task's topics. It is empty unless the producer has {@code
+   * OutboxInterceptor}.
    */
   public Optional<TopicWatch> topics() {
     return worker.link == null ? Optional.empty() : Optional.of(topics);
@@ -160,13 +171,19 @@ public final class Delivery {
     return outside.feedback();
   }
 
-  /** Whether this event is a suspect that should let another event go first. Until some event has been delivered, a new failure would not show whether the suspect itself is at fault. */
+  /**
+   * Whether this event is a suspect that should let another event go first. Until some event has
+   * been delivered, a new failure would not show whether the suspect itself is at fault.
+   */
   public boolean isPremature(SourceRecord record) {
     return isSuspect(record)
         && Policy.isPremature(inspector.nameOf(record), supervisor.history(), deliveries.passed());
   }
 
-  /** Probes a parked event in the background. The future completes with false if the event would certainly fail in an SMT or a converter again. */
+  /**
+   * Probes a parked event in the background. The future completes with false if the event would
+   * certainly fail in an SMT or a converter again.
+   */
   public CompletableFuture<Boolean> probe(SourceRecord record) {
     if (!source.resends()) {
       probed.add(record);
@@ -190,7 +207,15 @@ public final class Delivery {
   }
 
   /**
-   * Whether a topic may be held, so that the task has to ask Kafka about it. If the connector has SMTs, they may change a record's topic. The task then asks only about topics that have stopped an earlier task, because only those are known to be topics that records really go to after the SMTs. <p>Without SMTs, the task asks about all topics once any topic has stopped an earlier task, because the {@link History} that earlier tasks pass on has room for only some topics. It also asks about all topics if it uses Kafka transactions, because a stuck record cannot be taken out of its transaction again, not even by a restart.
+   * Whether a topic may be held, so that the task has to ask Kafka about it. If the connector has
+   * SMTs, they may change a record's topic. The task then asks only about topics that have stopped
+   * an earlier task, because only those are known to be topics that records really go to after the
+   * SMTs.
+   *
+   * <p>Without SMTs, the task asks about all topics once any topic has stopped an earlier task,
+   * because the {@link History} that earlier tasks pass on has room for only some topics. It also
+   * asks about all topics if it uses Kafka transactions, because a stuck record cannot be taken out
+   * of its transaction again, not even by a restart.
    */
   private boolean mayBeHeld(String topic) {
     Map<String, History.Note> notes = supervisor.history().topics();
@@ -202,10 +227,13 @@ public final class Delivery {
   }
 
   /**
-   * Whether to send outboxctl's test event. A test event for a topic that the producer cannot write to would block every other event. So unless the producer is known to be allowed to write there, the event is skipped and reported as an error.
+   * Whether to send outboxctl's test event. A test event for a topic that the producer cannot write
+   * to would block every other event. So unless the producer is known to be allowed to write there,
+   * the event is skipped and reported as an error.
    */
   public boolean admitsTestEvent(SourceRecord record) throws InterruptedException {
-    // If the connector does not list OutboxInterceptor, the task cannot check the topic. The event is then admitted, because in that case outboxctl has checked the broker itself.
+    // If the connector does not list OutboxInterceptor, the task cannot check the topic. The event
+    // is then admitted, because in that case outboxctl has checked the broker itself.
     if (worker.link == null
         ? !connector.hasOutboxInterceptor()
         : worker.link.topics().canWrite(inspector.topic(record))) {
@@ -216,14 +244,18 @@ public final class Delivery {
             .formatted(inspector.eventId(record), inspector.topic(record));
     LOG.warn(cause);
     reports().error(cause);
-    reports().write(); // Write the error at once, because outboxctl must see it before it sees the next heartbeat.
+    reports()
+        .write(); // Write the error at once, because outboxctl must see it before it sees the next
+    // heartbeat.
     return false;
   }
 
   /** The records that Connect is to send next, which may be none. */
   @SuppressWarnings("try") // The resource is never referenced, because it only has to be closed.
   public List<SourceRecord> poll() throws InterruptedException {
-    WriterTrace.leave(); // If Connect has interrupted the last batch, the trace context of its last event is still current on this thread. End that context.
+    WriterTrace
+        .leave(); // If Connect has interrupted the last batch, the trace context of its last event
+    // is still current on this thread. End that context.
     try (Scope untraced = JavaAgent.untraced()) {
       return nextRecords();
     }
@@ -231,9 +263,13 @@ public final class Delivery {
 
   private List<SourceRecord> nextRecords() throws InterruptedException {
     worker.pollBegins();
-    // Find the records that an SMT has dropped, so that this method can report them itself. If an SMT drops all records of a Kafka transaction, Connect reports them only with the next transaction that contains a record, which may never come.
+    // Find the records that an SMT has dropped, so that this method can report them itself. If an
+    // SMT drops all records of a Kafka transaction, Connect reports them only with the next
+    // transaction that contains a record, which may never come.
     List<SourceRecord> dropped = gate.beginPoll();
-    // Do not do so if Connect has interrupted the last batch after a retriable error. If the task is paused at that point, Connect commits before it has sent the rest of the batch, so those records only appear to have been dropped.
+    // Do not do so if Connect has interrupted the last batch after a retriable error. If the task
+    // is paused at that point, Connect commits before it has sent the rest of the batch, so those
+    // records only appear to have been dropped.
     if (!worker.hasSplitBatch()) {
       dropped.forEach(record -> commitRecord(record, null));
     }
@@ -242,7 +278,8 @@ public final class Delivery {
   }
 
   /**
-   * Records the outcome of a record that Connect is done with. This is the only way in which a record that has reached the producer stops being in flight.
+   * Records the outcome of a record that Connect is done with. This is the only way in which a
+   * record that has reached the producer stops being in flight.
    *
    * @param metadata null if Kafka has refused the record, or an SMT has dropped it
    */
@@ -250,7 +287,9 @@ public final class Delivery {
     if (metadata != null) {
       acknowledged(record, metadata);
       sending.settle(record, metadata, null);
-    } else if (gate.isInFlight(record)) { // A record that is not in flight is ignored. An SMT has dropped it, and nextRecords has already reported that.
+    } else if (gate.isInFlight(
+        record)) { // A record that is not in flight is ignored. An SMT has dropped it, and
+      // nextRecords has already reported that.
       sending.unsent(record);
     }
   }
@@ -282,7 +321,8 @@ public final class Delivery {
   }
 
   /**
-   * Finds out whether the task has failed, acts on that, and stops watching. Call it before closing the {@link EventSource}, which may still have to park an event.
+   * Finds out whether the task has failed, acts on that, and stops watching. Call it before closing
+   * the {@link EventSource}, which may still have to park an event.
    */
   public void stop() {
     TaskEnd end = new TaskEnd(connector, gate, inspector, topics, outside);
@@ -328,7 +368,10 @@ public final class Delivery {
     }
   }
 
-  /** Whether the task has asked its connector to restart it, and expects nothing more from its producer. */
+  /**
+   * Whether the task has asked its connector to restart it, and expects nothing more from its
+   * producer.
+   */
   public boolean hasGivenUp() {
     return supervisor.hasGivenUp();
   }

@@ -38,7 +38,9 @@ public interface EventInspector {
   /** The event's ID, for log and error messages. */
   String eventId(SourceRecord record);
 
-  /** The event's topic and ID, by which the failure handling ({@code Policy}) identifies the event. */
+  /**
+   * The event's topic and ID, by which the failure handling ({@code Policy}) identifies the event.
+   */
   default Suspects.Event nameOf(SourceRecord record) {
     return new Suspects.Event(topic(record), eventId(record));
   }
@@ -57,7 +59,9 @@ public interface EventInspector {
   /** The length of bytes, or of a string in UTF-8; 0 for anything else. */
   static long sizeOf(@Nullable Object value) {
     if (value instanceof String text) {
-      return text.getBytes(StandardCharsets.UTF_8).length; // Encoding is faster than counting in a loop, because the JDK vectorizes getBytes.
+      return text.getBytes(StandardCharsets.UTF_8)
+          .length; // Encoding is faster than counting in a loop, because the JDK vectorizes
+      // getBytes.
     }
     if (value instanceof ByteBuffer buffer) {
       return buffer.remaining();

@@ -10,12 +10,14 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 public interface EventSource {
 
   /**
-   * Adds records to the {@link SendGate}, the queue from which they go to Connect, and returns whether the gate may release some. It can wait briefly.
+   * Adds records to the {@link SendGate}, the queue from which they go to Connect, and returns
+   * whether the gate may release some. It can wait briefly.
    */
   boolean fillGate() throws InterruptedException;
 
   /**
-   * Receives a record's outcome. It is called before the gate can release a later record, and on any thread.
+   * Receives a record's outcome. It is called before the gate can release a later record, and on
+   * any thread.
    *
    * @param metadata null if the record has not reached Kafka
    * @param refusal why the record has not reached Kafka; given only if the relay {@link #resends}
@@ -25,22 +27,31 @@ public interface EventSource {
   /** Whether the relay itself sends a record again that has not reached Kafka, as polling does. */
   boolean resends();
 
-  /** Returns what would follow if the record's event were parked: whether it is parked already, would be retried automatically, or would wait for an operator. */
+  /**
+   * Returns what would follow if the record's event were parked: whether it is parked already,
+   * would be retried automatically, or would wait for an operator.
+   */
   Parking parkingOf(SourceRecord record);
 
   /**
-   * Parks the event at which the task has failed. If parking fails, the restarted task fails at the same event again.
+   * Parks the event at which the task has failed. If parking fails, the restarted task fails at the
+   * same event again.
    *
-   * @param isInChain true if an SMT, a converter or the producer has failed; false if Kafka has refused the event
+   * @param isInChain true if an SMT, a converter or the producer has failed; false if Kafka has
+   *     refused the event
    */
   void park(SourceRecord record, String cause, boolean isInChain);
 
   /**
-   * Parks an event that an SMT has dropped after a trial run (see {@link ChainProbe}), and holds only its aggregate. A relay
-   * that {@link #resends} never gets this call, because it parks every event that stays dropped.
+   * Parks an event that an SMT has dropped after a trial run (see {@link ChainProbe}), and holds
+   * only its aggregate. A relay that {@link #resends} never gets this call, because it parks every
+   * event that stays dropped.
    */
   default void parkDropped(SourceRecord record) {}
 
-  /** The end of the error message about a record that Kafka has refused after the gate had sent it alone, without any later record. */
+  /**
+   * The end of the error message about a record that Kafka has refused after the gate had sent it
+   * alone, without any later record.
+   */
   String remedyAfterRefusal();
 }

@@ -48,7 +48,10 @@ public final class Feedback {
     errors.accept(cause);
   }
 
-  /** Counts a refused record as a publish error. Refusals are also counted separately, because the producer's error metric may contain the same errors. */
+  /**
+   * Counts a refused record as a publish error. Refusals are also counted separately, because the
+   * producer's error metric may contain the same errors.
+   */
   public void refusal(String cause) {
     refusals.incrementAndGet();
     error(cause);

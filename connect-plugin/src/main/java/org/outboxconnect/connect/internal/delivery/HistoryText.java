@@ -15,9 +15,16 @@ import org.outboxconnect.connect.internal.delivery.policy.History.Origin;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects;
 
 /**
- * Converts between a {@link History}, which is what earlier tasks have learned about their failures, and the {@link RestartRequest} that carries it through the connector to the restarted task.
+ * Converts between a {@link History}, which is what earlier tasks have learned about their
+ * failures, and the {@link RestartRequest} that carries it through the connector to the restarted
+ * task.
  *
- * <p>During an upgrade, a connector and its tasks can be of different releases. The history is therefore stored in the request's field {@code topics}. Connectors of earlier releases pass that field on unchanged. Tasks of earlier releases ignore it if the request's reason is {@code METRICS} or {@code NEW_PRODUCER}, and this class writes only those reasons. <p>The field's items are separated by commas: the word {@code history}, the number of failures,
+ * <p>During an upgrade, a connector and its tasks can be of different releases. The history is
+ * therefore stored in the request's field {@code topics}. Connectors of earlier releases pass that
+ * field on unchanged. Tasks of earlier releases ignore it if the request's reason is {@code
+ * METRICS} or {@code NEW_PRODUCER}, and this class writes only those reasons.
+ *
+ * <p>The field's items are separated by commas: the word {@code history}, the number of failures,
  * and then {@code diagnosed-EVENT}, {@code suspect-TOPIC-EVENT} or {@code
  * FAULT-MILLIS-REPLICAS-TOPIC}.
  */
@@ -30,24 +37,33 @@ final class HistoryText {
       Pattern.compile(
           "(STALLED|UNWRITABLE|MISPREDICTED|MISSING|BLOCKING|REFUSING)-(\\d{1,18})-(\\d{1,4})-(.+)");
 
-  /** Matches the suspects in the format of release 0.6.0: the number of failures, a diagnosis, and a pair of hashes for each suspect's topic and event ID. */
+  /**
+   * Matches the suspects in the format of release 0.6.0: the number of failures, a diagnosis, and a
+   * pair of hashes for each suspect's topic and event ID.
+   */
   private static final Pattern RELEASED_SUSPECTS = Pattern.compile("\\d{1,2},[A-Z]+(,\\w+,\\w+)*");
 
   /**
-   * How long the suspects of a request remain valid. Suspects are the events at which earlier tasks have failed. They have to expire, because the connector keeps passing the request to its tasks until the connector itself restarts.
+   * How long the suspects of a request remain valid. Suspects are the events at which earlier tasks
+   * have failed. They have to expire, because the connector keeps passing the request to its tasks
+   * until the connector itself restarts.
    */
   private static final long SUSPECT_MILLIS = 600_000;
 
   private static final int MAX_SUSPECTS = 50;
 
   /**
-   * The length limit of the history's text. The request also carries the topics' windows (their limits on bytes in flight), and has to fit into a PostgreSQL notification.
+   * The length limit of the history's text. The request also carries the topics' windows (their
+   * limits on bytes in flight), and has to fit into a PostgreSQL notification.
    */
   private static final int MAX_CHARACTERS = 3_500;
 
   private HistoryText() {}
 
-  /** Converts a history to a request. If the text would be too long, the oldest notes about topics are left out. */
+  /**
+   * Converts a history to a request. If the text would be too long, the oldest notes about topics
+   * are left out.
+   */
   static RestartRequest write(History history, long nowMillis) {
     List<String> items = new ArrayList<>();
     history.diagnosed().forEach(hash -> items.add("diagnosed-" + hash));

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 
 /**
- * The records that the {@link SendGate} (the task's send queue) has released to Connect, and that have not yet been acknowledged, refused or dropped. A record is removed as soon as it has an outcome. It does not wait for earlier records, because those can stay in the producer for hours. Not thread-safe.
+ * The records that the {@link SendGate} (the task's send queue) has released to Connect, and that
+ * have not yet been acknowledged, refused or dropped. A record is removed as soon as it has an
+ * outcome. It does not wait for earlier records, because those can stay in the producer for hours.
+ * Not thread-safe.
  */
 final class InFlight {
 

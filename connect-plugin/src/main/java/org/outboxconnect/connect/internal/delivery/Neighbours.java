@@ -4,12 +4,17 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which earlier records may still be in flight (sent, but without an outcome) when an event is parked or sent alone. {@link SendGate} sends an event alone, with no later record following it, if Kafka might refuse it.
+ * Decides which earlier records may still be in flight (sent, but without an outcome) when an event
+ * is parked or sent alone. {@link SendGate} sends an event alone, with no later record following
+ * it, if Kafka might refuse it.
  *
- * <p>A heartbeat may always be in flight. An event of the same topic must not be, because a refusal names only the topic, and so would not show which event was refused. An event of the same aggregate must not be in flight either, because it could then be stored behind the parked event.
+ * <p>A heartbeat may always be in flight. An event of the same topic must not be, because a refusal
+ * names only the topic, and so would not show which event was refused. An event of the same
+ * aggregate must not be in flight either, because it could then be stored behind the parked event.
  *
  * @param heartbeatTopic null if the relay sends no heartbeats
- * @param knowsTopics false if an SMT may send events that were meant for different topics to the same topic
+ * @param knowsTopics false if an SMT may send events that were meant for different topics to the
+ *     same topic
  */
 record Neighbours(@Nullable String heartbeatTopic, boolean knowsTopics) {
 

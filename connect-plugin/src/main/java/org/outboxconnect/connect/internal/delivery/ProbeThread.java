@@ -13,7 +13,9 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 
 /**
- * Owns a {@link ChainCopy}, a second instance of the connector's SMTs and converters for trial runs, and the thread that calls it. Only one thread calls the copy, because Connect also calls its own SMTs on one thread. The caller must submit only one job at a time.
+ * Owns a {@link ChainCopy}, a second instance of the connector's SMTs and converters for trial
+ * runs, and the thread that calls it. Only one thread calls the copy, because Connect also calls
+ * its own SMTs on one thread. The caller must submit only one job at a time.
  */
 final class ProbeThread {
 

@@ -6,7 +6,9 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.delivery.policy.History;
 
 /**
- * The undelivered events that a {@link ChainProbe} has passed through the SMTs as a trial. An SMT that drops duplicates may have recorded such an event as seen. If an SMT later drops the event, the task therefore cannot assume that it was meant to be filtered out. Thread-safe.
+ * The undelivered events that a {@link ChainProbe} has passed through the SMTs as a trial. An SMT
+ * that drops duplicates may have recorded such an event as seen. If an SMT later drops the event,
+ * the task therefore cannot assume that it was meant to be filtered out. Thread-safe.
  */
 final class ProbedEvents {
 
@@ -15,7 +17,10 @@ final class ProbedEvents {
   /** The hashes of the probed events' IDs. There is at most one for each event that was parked. */
   private final Set<String> idHashes = ConcurrentHashMap.newKeySet();
 
-  /** Creates the set with the events that earlier tasks have already passed through the SMTs as a trial, to diagnose their failures. */
+  /**
+   * Creates the set with the events that earlier tasks have already passed through the SMTs as a
+   * trial, to diagnose their failures.
+   */
   ProbedEvents(History history, EventInspector inspector) {
     this.inspector = inspector;
     idHashes.addAll(history.diagnosed());

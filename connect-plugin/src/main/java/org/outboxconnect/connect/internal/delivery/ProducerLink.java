@@ -10,7 +10,9 @@ import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
  * What {@code OutboxInterceptor} learns from a task's producer. Connect gives a task no access to
- * its producer, and the worker may give all producers one client ID. But Connect creates the task and then its producer on the same thread. The task therefore leaves a {@link Claim} in a thread-local variable, where the producer's interceptor finds it; see
+ * its producer, and the worker may give all producers one client ID. But Connect creates the task
+ * and then its producer on the same thread. The task therefore leaves a {@link Claim} in a
+ * thread-local variable, where the producer's interceptor finds it; see
  * docs/development/rationale.md#what-does-the-task-infer-about-connect.
  */
 public final class ProducerLink implements AutoCloseable {
@@ -18,7 +20,10 @@ public final class ProducerLink implements AutoCloseable {
   private static final ThreadLocal<@Nullable Claim> OPEN_CLAIM = new ThreadLocal<>();
   private static final ThreadLocal<@Nullable Exception> LAST_ERROR = new ThreadLocal<>();
 
-  /** Connects a task to the next producer that is created on the thread that ran the task's constructor. */
+  /**
+   * Connects a task to the next producer that is created on the thread that ran the task's
+   * constructor.
+   */
   static final class Claim {
     private volatile @Nullable ProducerLink link;
 
@@ -76,7 +81,10 @@ public final class ProducerLink implements AutoCloseable {
     return link;
   }
 
-  /** Records the topic of a record. The interceptor calls this after all SMTs, and before the producer waits for the topic's metadata. */
+  /**
+   * Records the topic of a record. The interceptor calls this after all SMTs, and before the
+   * producer waits for the topic's metadata.
+   */
   public void sending(String topic) {
     lastTopic = topic;
     hasSent = true;
@@ -96,7 +104,10 @@ public final class ProducerLink implements AutoCloseable {
     return lastTopic;
   }
 
-  /** Records the error of a send. The interceptor calls this on the thread that runs the send's callback. */
+  /**
+   * Records the error of a send. The interceptor calls this on the thread that runs the send's
+   * callback.
+   */
   public void failed(Exception error, @Nullable String topic) {
     Unexplained waiting = unexplained;
     if (waiting != null && waiting.thread.equals(Thread.currentThread())) {
@@ -114,7 +125,11 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns the refusal of the record that {@code commitRecord} is reporting as not sent. On its own thread, the producer calls interceptors before the callback that leads to {@code commitRecord}, so the error is already known. If {@code send} itself fails on the task's thread, the producer calls interceptors after the callback. The returned refusal is then unexplained until {@link #failed} supplies its error.
+   * Returns the refusal of the record that {@code commitRecord} is reporting as not sent. On its
+   * own thread, the producer calls interceptors before the callback that leads to {@code
+   * commitRecord}, so the error is already known. If {@code send} itself fails on the task's
+   * thread, the producer calls interceptors after the callback. The returned refusal is then
+   * unexplained until {@link #failed} supplies its error.
    */
   Refusal takeRefusal(boolean isTaskThread) {
     if (!isTaskThread) {
@@ -122,7 +137,10 @@ public final class ProducerLink implements AutoCloseable {
       refused = null;
       return Refusal.of(LAST_ERROR.get());
     }
-    Refusal refusal = new Refusal(false); // If an SMT has dropped the record, no error follows, and this refusal stays unexplained.
+    Refusal refusal =
+        new Refusal(
+            false); // If an SMT has dropped the record, no error follows, and this refusal stays
+    // unexplained.
     unexplained = new Unexplained(Thread.currentThread(), refusal);
     return refusal;
   }
@@ -135,13 +153,18 @@ public final class ProducerLink implements AutoCloseable {
     unexplained = null;
   }
 
-  /** Returns the <i>unreported</i> error: a send error for which Connect has not called {@code commitRecord}, because Connect fails the task for that error instead. */
+  /**
+   * Returns the <i>unreported</i> error: a send error for which Connect has not called {@code
+   * commitRecord}, because Connect fails the task for that error instead.
+   */
   Refusal fatal() {
     return Refusal.of(unreported);
   }
 
   /**
-   * Whether the unreported error (see {@link #fatal}) is an outage, which would affect any record of the topic. Only an error from Kafka counts. That excludes the errors that a producer reports because Connect has closed it.
+   * Whether the unreported error (see {@link #fatal}) is an outage, which would affect any record
+   * of the topic. Only an error from Kafka counts. That excludes the errors that a producer reports
+   * because Connect has closed it.
    */
   boolean hasFailedInOutage() {
     Exception error = unreported;
@@ -151,7 +174,8 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * The first refusal that causes the task to fail. It is kept separately from the latest error, because the other records of its batch fail afterwards with errors of their own.
+   * The first refusal that causes the task to fail. It is kept separately from the latest error,
+   * because the other records of its batch fail afterwards with errors of their own.
    */
   @Nullable Refused refused() {
     return refused;

@@ -5,8 +5,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows whether Kafka has acknowledged a batch of records. The {@link SendGate}, the task's send queue, returns a receipt for each batch that is added to it, and there is no other way to learn that Kafka has the records. A receipt also covers all earlier events, and a record that an SMT has dropped counts as
- * acknowledged. Thread-safe.
+ * Shows whether Kafka has acknowledged a batch of records. The {@link SendGate}, the task's send
+ * queue, returns a receipt for each batch that is added to it, and there is no other way to learn
+ * that Kafka has the records. A receipt also covers all earlier events, and a record that an SMT
+ * has dropped counts as acknowledged. Thread-safe.
  */
 public final class Receipt {
 
@@ -36,28 +38,43 @@ public final class Receipt {
     return gate == null || gate.hasSettledEvents(end);
   }
 
-  /** Like {@link #isAcknowledged}, but Kafka must also have acknowledged the heartbeat records up to this batch. Connect stores no later offset while such a heartbeat is unacknowledged. */
+  /**
+   * Like {@link #isAcknowledged}, but Kafka must also have acknowledged the heartbeat records up to
+   * this batch. Connect stores no later offset while such a heartbeat is unacknowledged.
+   */
   public boolean isAcknowledgedWithHeartbeats() {
     return gate == null || gate.hasSettled(end);
   }
 
-  /** Whether Kafka has the records of this batch. Unlike {@link #isAcknowledged}, it ignores earlier records, which may be stalled in other partitions. */
+  /**
+   * Whether Kafka has the records of this batch. Unlike {@link #isAcknowledged}, it ignores earlier
+   * records, which may be stalled in other partitions.
+   */
   public boolean isBatchAcknowledged() {
     return gate == null || gate.hasSettled(batch, end);
   }
 
-  /** Waits up to the given time for {@link #isAcknowledged} to become true, and returns its value. */
+  /**
+   * Waits up to the given time for {@link #isAcknowledged} to become true, and returns its value.
+   */
   public boolean await(long maxMillis) throws InterruptedException {
     return gate == null || gate.await(this::isAcknowledged, maxMillis);
   }
 
-  /** Waits up to the given time for {@link #isBatchAcknowledged} to become true, and returns its value. */
+  /**
+   * Waits up to the given time for {@link #isBatchAcknowledged} to become true, and returns its
+   * value.
+   */
   public boolean awaitBatch(long maxMillis) throws InterruptedException {
     return gate == null || gate.await(this::isBatchAcknowledged, maxMillis);
   }
 
-  /** Returns a receipt that covers the records only up to and including the given one. If that record is not in the batch, it returns this receipt. */
-  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
+  /**
+   * Returns a receipt that covers the records only up to and including the given one. If that
+   * record is not in the batch, it returns this receipt.
+   */
+  @SuppressWarnings(
+      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   public Receipt upTo(SourceRecord record) {
     for (int i = 0; i < batch.size(); i++) {
       if (batch.get(i) == record) {

@@ -15,7 +15,8 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 
 /**
  * Copies records deeply. An SMT should not change its input, but some do. Without a copy, the task
- * would store the changed event and use it for trial runs of the SMTs, and each retry would change it once more.
+ * would store the changed event and use it for trial runs of the SMTs, and each retry would change
+ * it once more.
  */
 final class RecordCopies {
 
@@ -41,7 +42,8 @@ final class RecordCopies {
   }
 
   /**
-   * Undoes the changes to a record, using a copy that was made before them. The record is restored in place, because the {@link SendGate} and the relays recognize it by object identity.
+   * Undoes the changes to a record, using a copy that was made before them. The record is restored
+   * in place, because the {@link SendGate} and the relays recognize it by object identity.
    */
   static void restore(SourceRecord record, SourceRecord copy) {
     restoreContent(record.key(), copy.key());
@@ -51,7 +53,8 @@ final class RecordCopies {
   }
 
   /**
-   * Restores a key or a value in place. Only structs and byte arrays need that, because all other keys and values that the relays create are immutable.
+   * Restores a key or a value in place. Only structs and byte arrays need that, because all other
+   * keys and values that the relays create are immutable.
    */
   private static void restoreContent(@Nullable Object changed, @Nullable Object before) {
     if (changed instanceof Struct struct && before instanceof Struct original) {

@@ -5,7 +5,10 @@ import java.util.function.BooleanSupplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Decides when a task sends a message to its connector again. The message is a request for a restart, or the answer of a restarted task. If the connector does not react, it may be paused, moving to another worker, or deleted. The task cannot tell these cases apart, so it keeps trying for a limited time and then gives up.
+ * Decides when a task sends a message to its connector again. The message is a request for a
+ * restart, or the answer of a restarted task. If the connector does not react, it may be paused,
+ * moving to another worker, or deleted. The task cannot tell these cases apart, so it keeps trying
+ * for a limited time and then gives up.
  */
 final class Resending {
 
@@ -33,7 +36,9 @@ final class Resending {
   }
 
   /**
-   * Returns the schedule for a {@link RestartAnswer}, with which a restarted task reports that it has started. The schedule ends after a minute. That is long enough, because a lost answer costs at most another restart.
+   * Returns the schedule for a {@link RestartAnswer}, with which a restarted task reports that it
+   * has started. The schedule ends after a minute. That is long enough, because a lost answer costs
+   * at most another restart.
    */
   static Resending ofAnswer(Ticker ticker) {
     return new Resending(ticker, Duration.ofMinutes(1));

@@ -6,10 +6,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The message with which restarted tasks tell their connector that Connect has started them. Connectors of earlier releases ignore it.
+ * The message with which restarted tasks tell their connector that Connect has started them.
+ * Connectors of earlier releases ignore it.
  *
- * @param requestMillis the time of the {@link RestartRequest} that the connector has put into the tasks' settings, or 0 if they contain no request
- * @param restartId the restart's ID in the tasks' settings, or 0 if they were restarted by a connector of release 0.7.0, which sets no ID
+ * @param requestMillis the time of the {@link RestartRequest} that the connector has put into the
+ *     tasks' settings, or 0 if they contain no request
+ * @param restartId the restart's ID in the tasks' settings, or 0 if they were restarted by a
+ *     connector of release 0.7.0, which sets no ID
  * @param tasks one bit for each task's index
  */
 record RestartAnswer(long requestMillis, long restartId, long tasks) {
@@ -18,7 +21,10 @@ record RestartAnswer(long requestMillis, long restartId, long tasks) {
   private static final Pattern FORM =
       Pattern.compile("started (\\d{1,18}) (\\d{1,18}) ([0-9a-f]{1,16})");
 
-  /** Returns the answer that a task with these settings has to send. The result is empty if the settings show no restart that waits for an answer. */
+  /**
+   * Returns the answer that a task with these settings has to send. The result is empty if the
+   * settings show no restart that waits for an answer.
+   */
   static Optional<RestartAnswer> of(Map<String, String> settings, int task) {
     RestartRequest request = RestartRequest.parse(settings.get(RestartRequest.KEY));
     String id = String.valueOf(settings.get(StandingRestart.ID_KEY));

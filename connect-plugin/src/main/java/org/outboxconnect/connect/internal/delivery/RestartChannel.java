@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries a task's request for a restart to its connector, and the answer with which the restarted task reports that it has started. Only a
- * restart gives a task a new producer, only the connector can cause a restart, and the task and the connector may run on
- * different workers. They share the database, so each message is a PostgreSQL notification. The
- * connector ignores notifications from other database roles.
+ * Carries a task's request for a restart to its connector, and the answer with which the restarted
+ * task reports that it has started. Only a restart gives a task a new producer, only the connector
+ * can cause a restart, and the task and the connector may run on different workers. They share the
+ * database, so each message is a PostgreSQL notification. The connector ignores notifications from
+ * other database roles.
  */
 public final class RestartChannel implements AutoCloseable {
 
@@ -35,13 +36,17 @@ public final class RestartChannel implements AutoCloseable {
   private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
   /**
-   * How long a sender waits for the reply. The sender stays connected meanwhile, so the connector can look up the sender's database role in {@code pg_stat_activity}.
+   * How long a sender waits for the reply. The sender stays connected meanwhile, so the connector
+   * can look up the sender's database role in {@code pg_stat_activity}.
    */
   private static final int REPLY_SECONDS = 2;
 
   /**
-   * The prefix of the reply that lets a sender stop repeating its message. A standing request, which is one that is repeated until the tasks have restarted, gets this reply only after the tasks have answered. The sender has to keep repeating it until then, because the connector's worker can die first.
-   * A connector of release 0.7.0 does not wait for the tasks' answers, and sends this reply as soon as it gets the request.
+   * The prefix of the reply that lets a sender stop repeating its message. A standing request,
+   * which is one that is repeated until the tasks have restarted, gets this reply only after the
+   * tasks have answered. The sender has to keep repeating it until then, because the connector's
+   * worker can die first. A connector of release 0.7.0 does not wait for the tasks' answers, and
+   * sends this reply as soon as it gets the request.
    */
   private static final String RECEIVED = "received ";
 
@@ -117,7 +122,10 @@ public final class RestartChannel implements AutoCloseable {
     if (answer.isPresent()) {
       restart.take(answer.get());
       Queries.run(connection, NOTIFY, channel, RECEIVED + answer.get().text());
-      if (restart.isAnswered()) { // Reply to the request only when all tasks have answered. After an earlier reply, the sender would stop repeating its request, and the restart could stay unfinished if this connector died.
+      if (restart
+          .isAnswered()) { // Reply to the request only when all tasks have answered. After an
+        // earlier reply, the sender would stop repeating its request, and the
+        // restart could stay unfinished if this connector died.
         Queries.run(connection, NOTIFY, channel, RECEIVED + answer.get().requestMillis());
       }
     } else if (restart.take(request)) {
@@ -125,7 +133,10 @@ public final class RestartChannel implements AutoCloseable {
     }
   }
 
-  /** Whether the sending process has the connector's own role. The check is needed because any role can send a notification. */
+  /**
+   * Whether the sending process has the connector's own role. The check is needed because any role
+   * can send a notification.
+   */
   private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
     return !Queries.query(connection, IS_OWN_ROLE, row -> true, pid).isEmpty();
   }
@@ -144,7 +155,10 @@ public final class RestartChannel implements AutoCloseable {
                 () -> requests.get() != number || notifies(text, RECEIVED + request.atMillis())));
   }
 
-  /** Tells the connector that Connect has started a task, if the connector is waiting for that answer. Returns at once. */
+  /**
+   * Tells the connector that Connect has started a task, if the connector is waiting for that
+   * answer. Returns at once.
+   */
   public void answer(Map<String, String> taskSettings, int task) {
     RestartAnswer.of(taskSettings, task)
         .filter(answer -> answer.restartId() != 0)

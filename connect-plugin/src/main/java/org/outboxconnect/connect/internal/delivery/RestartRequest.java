@@ -9,35 +9,46 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task's request to be restarted, with what it wants to tell the task that replaces it, its successor. The request reaches the connector as text, and the successor as a task setting.
+ * A task's request to be restarted, with what it wants to tell the task that replaces it, its
+ * successor. The request reaches the connector as text, and the successor as a task setting.
  *
  * @param atMillis the time of the request. It makes each request a new configuration, which is what
  *     restarts a task
- * @param topics what earlier tasks have learned about their failures, as items that are separated by commas; {@link HistoryText} describes the format
- * @param windows the window of each topic, which is the maximum number of bytes that may be sent but not yet acknowledged
+ * @param topics what earlier tasks have learned about their failures, as items that are separated
+ *     by commas; {@link HistoryText} describes the format
+ * @param windows the window of each topic, which is the maximum number of bytes that may be sent
+ *     but not yet acknowledged
  */
 record RestartRequest(Reason reason, long atMillis, String topics, Map<String, Long> windows) {
 
   static final String KEY = "task.restart.request";
   static final RestartRequest NONE = new RestartRequest(Reason.NEW_PRODUCER, 0, "", Map.of());
 
-  /** The length limit of the list of windows. The limit is needed because the request travels in a PostgreSQL notification, which has at most 8,000 bytes. */
+  /**
+   * The length limit of the list of windows. The limit is needed because the request travels in a
+   * PostgreSQL notification, which has at most 8,000 bytes.
+   */
   private static final int MAX_WINDOW_CHARACTERS = 3_500;
 
   /**
-   * The format of a request's text. It allows no dollar sign, because the text becomes a task setting, in which Connect could take a dollar sign for a reference to a config provider.
+   * The format of a request's text. It allows no dollar sign, because the text becomes a task
+   * setting, in which Connect could take a dollar sign for a reference to a config provider.
    */
   private static final Pattern FORM =
       Pattern.compile(
           "(NEW_PRODUCER|STALLED|MISSING_TOPIC|REFUSED|FAILED|METRICS) (\\d{1,18}) ([\\w.,-]*) ([\\w.,=-]*);");
 
-  /** The last item in {@code topics} of a standing request, which is repeated until the restarted tasks answer. Earlier releases pass this item on, and ignore it. */
+  /**
+   * The last item in {@code topics} of a standing request, which is repeated until the restarted
+   * tasks answer. Earlier releases pass this item on, and ignore it.
+   */
   private static final String STANDS = ",until-answered";
 
   private static final Pattern WINDOW = Pattern.compile("([\\w.-]+)=(\\d{1,9})");
 
   /**
-   * Why a task asks for a restart. Tasks write only the first two reasons. The other reasons are only read, from the requests of release 0.6.0 and earlier.
+   * Why a task asks for a restart. Tasks write only the first two reasons. The other reasons are
+   * only read, from the requests of release 0.6.0 and earlier.
    */
   enum Reason {
     NEW_PRODUCER,
@@ -69,7 +80,8 @@ record RestartRequest(Reason reason, long atMillis, String topics, Map<String, L
   }
 
   /**
-   * Whether the request is repeated until it is answered. That is false for a request from a task of release 0.7.0. Its successor probably runs that release too, which does not send answers.
+   * Whether the request is repeated until it is answered. That is false for a request from a task
+   * of release 0.7.0. Its successor probably runs that release too, which does not send answers.
    */
   boolean stands() {
     return topics.endsWith(STANDS);

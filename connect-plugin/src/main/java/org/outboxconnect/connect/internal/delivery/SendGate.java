@@ -24,7 +24,13 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  *
  * <p>The producer goes on sending after a refusal, and does not say which record was refused. A
  * record that its topic might refuse is therefore sent alone: no later record follows until its own
- * outcome is known. Such a record also waits for the outcomes of all earlier records, except for stalled records that are unrelated to it; see {@link Neighbours}. A topic can also have a <i>window</i>, which limits its unacknowledged bytes, and thereby the size of the producer's batches. Records never change places, because Connect commits offsets in the order of sending. <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i> until it is <i>settled</i>, which means that its outcome is known.
+ * outcome is known. Such a record also waits for the outcomes of all earlier records, except for
+ * stalled records that are unrelated to it; see {@link Neighbours}. A topic can also have a
+ * <i>window</i>, which limits its unacknowledged bytes, and thereby the size of the producer's
+ * batches. Records never change places, because Connect commits offsets in the order of sending.
+ *
+ * <p>A record is <i>released</i> when it leaves the queue for Connect. It is then <i>in flight</i>
+ * until it is <i>settled</i>, which means that its outcome is known.
  *
  * <p>Thread-safe. Only the task's thread adds, releases and withdraws records.
  */
@@ -55,8 +61,10 @@ public final class SendGate {
 
   /**
    * @param windows the most bytes in flight, by topic
-   * @param quarantineTopics the topics to which invalid events are diverted. If such a topic accepts a record, that does not show which sizes the event's own topic accepts.
-   * @param enabled if false, the gate releases all records at once, without sending any alone or applying windows
+   * @param quarantineTopics the topics to which invalid events are diverted. If such a topic
+   *     accepts a record, that does not show which sizes the event's own topic accepts.
+   * @param enabled if false, the gate releases all records at once, without sending any alone or
+   *     applying windows
    */
   SendGate(
       EventInspector inspector,
@@ -73,12 +81,18 @@ public final class SendGate {
     this.enabled = enabled;
   }
 
-  /** Makes the gate stop assuming that a topic accepts a record just because the record is small. For details, see {@link TopicLimits#assumeNothing}. */
+  /**
+   * Makes the gate stop assuming that a topic accepts a record just because the record is small.
+   * For details, see {@link TopicLimits#assumeNothing}.
+   */
   synchronized void assumeNothing(TopicWatch facts) {
     limits.assumeNothing(facts);
   }
 
-  /** Makes the gate send further records alone: those that match {@code suspects}, and the next records of the topics that have refused a record. */
+  /**
+   * Makes the gate send further records alone: those that match {@code suspects}, and the next
+   * records of the topics that have refused a record.
+   */
   synchronized void isolate(Predicate<SourceRecord> suspects, List<String> refusingTopics) {
     isSuspect = suspects;
     limits.distrust(refusingTopics);
@@ -98,7 +112,8 @@ public final class SendGate {
   }
 
   /**
-   * Whether the first {@code records} records that were added to the gate are all settled, so that none of them is waiting or in flight.
+   * Whether the first {@code records} records that were added to the gate are all settled, so that
+   * none of them is waiting or in flight.
    */
   synchronized boolean hasSettled(long records) {
     return hasReleased(records) && isNoneOfFirst(records, inFlight.oldest());
@@ -109,9 +124,13 @@ public final class SendGate {
     return hasReleased(records) && isNoneOfFirst(records, inFlight.oldestEvent());
   }
 
-  /** Whether no record of a batch is waiting or in flight. {@code end} is the number of records that had been added to the gate, up to and including that batch. */
+  /**
+   * Whether no record of a batch is waiting or in flight. {@code end} is the number of records that
+   * had been added to the gate, up to and including that batch.
+   */
   synchronized boolean hasSettled(List<SourceRecord> batch, long end) {
-    // The last record usually settles last, so checking from the end finds an unsettled record soonest.
+    // The last record usually settles last, so checking from the end finds an unsettled record
+    // soonest.
     for (int i = batch.size() - 1; i >= 0; i--) {
       if (inFlight.get(batch.get(i)) != null) {
         return false;
@@ -144,7 +163,8 @@ public final class SendGate {
   /**
    * Begins the next poll.
    *
-   * @return the records that are still in flight although their Kafka transaction has ended, which normally means that an SMT has dropped them
+   * @return the records that are still in flight although their Kafka transaction has ended, which
+   *     normally means that an SMT has dropped them
    */
   synchronized List<SourceRecord> beginPoll() {
     polls++;
@@ -171,7 +191,8 @@ public final class SendGate {
    * is the only one of its poll.
    */
   synchronized List<SourceRecord> release() {
-    // Limit the size of a poll if it becomes a Kafka transaction. The first poll is always limited, because only its end shows whether the worker uses transactions.
+    // Limit the size of a poll if it becomes a Kafka transaction. The first poll is always limited,
+    // because only its end shows whether the worker uses transactions.
     boolean isLimited = enabled && (transactional || polls == 1);
     long maxBytes = isLimited ? budget.bytes(ticker.nanos()) : Long.MAX_VALUE;
     long bytes = 0;
@@ -266,7 +287,10 @@ public final class SendGate {
     return inFlight.get(record) != null;
   }
 
-  /** Forgets which record sizes a topic has accepted, so that large records are sent alone again. Call it when the topic's size limit may have been lowered. */
+  /**
+   * Forgets which record sizes a topic has accepted, so that large records are sent alone again.
+   * Call it when the topic's size limit may have been lowered.
+   */
   public synchronized void forgetAcceptedSize(String topic) {
     limits.forgetAccepted(topic);
   }
@@ -293,13 +317,19 @@ public final class SendGate {
     return isRefused ? alone.record : null;
   }
 
-  /** Whether the record is in flight, and no related earlier event is. {@link Neighbours} decides which events are related. */
+  /**
+   * Whether the record is in flight, and no related earlier event is. {@link Neighbours} decides
+   * which events are related.
+   */
   synchronized boolean isFirstAmongRelated(SourceRecord record) {
     Entry entry = inFlight.get(record);
     return enabled && entry != null && hasNoRelatedBefore(entry);
   }
 
-  /** Waits up to the given time for the outcome of the record that is in flight alone. Returns true if no such record remains. */
+  /**
+   * Waits up to the given time for the outcome of the record that is in flight alone. Returns true
+   * if no such record remains.
+   */
   synchronized boolean awaitOutcome(long maxMillis) throws InterruptedException {
     return await(() -> alone == null, maxMillis);
   }
@@ -315,7 +345,10 @@ public final class SendGate {
     return oldest != null && oldest.poll == polls;
   }
 
-  /** Whether a Kafka transaction has ended since the last poll began. Records that are still in flight may then have been dropped by an SMT, without Connect having reported that yet. */
+  /**
+   * Whether a Kafka transaction has ended since the last poll began. Records that are still in
+   * flight may then have been dropped by an SMT, without Connect having reported that yet.
+   */
   synchronized boolean hasTransactionEnded() {
     return transactionEnded;
   }

@@ -14,11 +14,18 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.engine.Refusal.Consequence;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
-/** Hands the records of a poll to Connect, and follows each until it has an outcome. The records come from the {@link SendGate}, which sends a record alone if it might fail. A probe is a trial run of a record through a copy of the SMTs and converters; see {@link ChainProbe}. A record is <i>skipped</i> if an SMT or a converter has thrown an exception for it, and Connect has continued without it. */
+/**
+ * Hands the records of a poll to Connect, and follows each until it has an outcome. The records
+ * come from the {@link SendGate}, which sends a record alone if it might fail. A probe is a trial
+ * run of a record through a copy of the SMTs and converters; see {@link ChainProbe}. A record is
+ * <i>skipped</i> if an SMT or a converter has thrown an exception for it, and Connect has continued
+ * without it.
+ */
 final class Sending implements Batch.Follower {
 
   /**
-   * How long the task waits for the outcome of a record that was sent alone. The wait has to be short, because Connect waits only 5 seconds for a task to stop.
+   * How long the task waits for the outcome of a record that was sent alone. The wait has to be
+   * short, because Connect waits only 5 seconds for a task to stop.
    */
   private static final long OUTCOME_NANOS = TimeUnit.SECONDS.toNanos(4);
 
@@ -37,7 +44,10 @@ final class Sending implements Batch.Follower {
   private final Ticker ticker;
   private final long startNanos;
 
-  /** The producer's error count just before a record was sent alone; NaN if the last batch was not such a record. */
+  /**
+   * The producer's error count just before a record was sent alone; NaN if the last batch was not
+   * such a record.
+   */
   private double errorsBefore = Double.NaN;
 
   private volatile ProducerLink.@Nullable Refused refusedAlone;
@@ -83,7 +93,9 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Asks the task's rules for handling failures ({@code Policy}) what to do with a record that the gate has released alone. That includes every suspect, which is an event at which an earlier task has failed.
+   * Asks the task's rules for handling failures ({@code Policy}) what to do with a record that the
+   * gate has released alone. That includes every suspect, which is an event at which an earlier
+   * task has failed.
    */
   private Action beforeSending(SourceRecord alone) {
     long seconds = TimeUnit.NANOSECONDS.toSeconds(ticker.nanos() - startNanos);
@@ -113,14 +125,16 @@ final class Sending implements Batch.Follower {
     worker.recordEnds();
     if (isDroppedAfterProbe(record)) {
       droppedAfterProbe = record;
-      // Fail the task instead of continuing. The offset of the next record would let the slot advance past this event, which would lose it.
+      // Fail the task instead of continuing. The offset of the next record would let the slot
+      // advance past this event, which would lose it.
       throw new ConnectException(
           "An SMT dropped %s, which a probe had passed through the SMTs before. The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list]"
               .formatted(inspector.describe(record)));
     } else if (!worker.isSkipping()) {
       return Batch.Next.CONTINUE;
     } else if (!source.resends()) {
-      // Fail the task instead of continuing. The offset of the next record would let the slot advance past this event, which would lose it.
+      // Fail the task instead of continuing. The offset of the next record would let the slot
+      // advance past this event, which would lose it.
       throw new ConnectException(
           "An SMT or a converter threw a RetriableException for %s, which this version of Connect would drop. The event is not lost. [Hint: set errors.log.enable=true to see the exception; restart the task if it stays failed]"
               .formatted(inspector.describe(record)));
@@ -144,10 +158,13 @@ final class Sending implements Batch.Follower {
       return Refusal.CANCELLED;
     }
     Suspects.Event event = inspector.nameOf(record);
-    // If the topic's last event failed on an unreachable service, reuse that diagnosis. A new probe would run into the same network timeout again, and the events of all topics would have to wait for it.
+    // If the topic's last event failed on an unreachable service, reuse that diagnosis. A new probe
+    // would run into the same network timeout again, and the events of all topics would have to
+    // wait for it.
     Diagnosis diagnosis =
         deliveries.unreachableServiceOf(event.topic()).orElseGet(() -> chain.diagnose(record));
-    // An automatic retry of a parked event has to count as a failed attempt, whatever happens to the other events of its topic.
+    // An automatic retry of a parked event has to count as a failed attempt, whatever happens to
+    // the other events of its topic.
     if (source.parkingOf(record) == Observation.Parking.REPEATED) {
       return Refusal.inChain(diagnosis.cause(), Consequence.PARK);
     }
@@ -184,7 +201,10 @@ final class Sending implements Batch.Follower {
   }
 
   /**
-   * Waits for the outcome of the record that was sent alone, and returns whether Kafka has refused it without Connect reporting that through {@code commitRecord}. The producer frees a record's buffer only after the send's callback has run. So if the buffer is empty and no outcome has been reported, no report will follow.
+   * Waits for the outcome of the record that was sent alone, and returns whether Kafka has refused
+   * it without Connect reporting that through {@code commitRecord}. The producer frees a record's
+   * buffer only after the send's callback has run. So if the buffer is empty and no outcome has
+   * been reported, no report will follow.
    */
   private boolean awaitRefusal() {
     long deadline = ticker.nanos() + OUTCOME_NANOS;
@@ -206,7 +226,8 @@ final class Sending implements Batch.Follower {
 
   /**
    * Handles a record in flight that Connect reports without metadata. A skipped record is settled
-   * later, in {@link #recordEnds}, which means that its outcome is recorded there. A record that an SMT has dropped after a probe is never settled, because the task fails and parks it.
+   * later, in {@link #recordEnds}, which means that its outcome is recorded there. A record that an
+   * SMT has dropped after a probe is never settled, because the task fails and parks it.
    */
   void unsent(SourceRecord record) {
     worker.recordIsUnsent();

@@ -18,10 +18,15 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * Measures for how long the oldest record has been in the producer, and asks Kafka about the state of the topics to explain a long wait, which is called a <i>stall</i>. It counts a long wait as a publish error, but leaves it to its caller to decide what to do. Neither the pause that a quota imposes nor the
- * time that a record spends in the SMTs and converters is a stall. Only one thread at a time may use it.
+ * Measures for how long the oldest record has been in the producer, and asks Kafka about the state
+ * of the topics to explain a long wait, which is called a <i>stall</i>. It counts a long wait as a
+ * publish error, but leaves it to its caller to decide what to do. Neither the pause that a quota
+ * imposes nor the time that a record spends in the SMTs and converters is a stall. Only one thread
+ * at a time may use it.
  */
-@SuppressWarnings("ReferenceEquality") // Records are compared by identity, because a record that is sent again equals its earlier attempt, but begins a new wait.
+@SuppressWarnings(
+    "ReferenceEquality") // Records are compared by identity, because a record that is sent again
+// equals its earlier attempt, but begins a new wait.
 final class StallMeter {
 
   private static final int SLOW_SECONDS = 5;
@@ -96,7 +101,9 @@ final class StallMeter {
       return withoutStall();
     }
     inChain = new Wait();
-    // In a Kafka transaction, the oldest record has no outcome until Connect has sent the other records of the same poll. That wait is not a stall as long as Connect is moving through those records.
+    // In a Kafka transaction, the oldest record has no outcome until Connect has sent the other
+    // records of the same poll. That wait is not a stall as long as Connect is moving through those
+    // records.
     boolean isPollAdvancing = current != unfinishedBefore && gate.isOldestOfLastPoll();
     if (waiting == null
         || waiting != oldestBefore
@@ -112,7 +119,11 @@ final class StallMeter {
     inProducer = new Wait();
     steady = new Wait();
     isSlow = false;
-    probe = probe == null || probe.isDone() ? null : probe; // Forget a finished test request to Kafka, because its answer would be outdated at the next stall.
+    probe =
+        probe == null || probe.isDone()
+            ? null
+            : probe; // Forget a finished test request to Kafka, because its answer would be
+    // outdated at the next stall.
     splitsBefore = worker.metrics.batchSplits();
     return Double.isNaN(splitsBefore)
         ? new Observation.MetricsMissing(healthy.seconds())
@@ -148,8 +159,9 @@ final class StallMeter {
   }
 
   /**
-   * Asks Kafka to describe the topics, but only after a test request in the background (the field {@code probe}) has shown that the brokers answer.
-   * Describing them would block for a long time while the brokers are unreachable.
+   * Asks Kafka to describe the topics, but only after a test request in the background (the field
+   * {@code probe}) has shown that the brokers answer. Describing them would block for a long time
+   * while the brokers are unreachable.
    */
   private void askKafka(Set<String> inFlight, @Nullable String blockedIn) {
     CompletableFuture<?> last = probe;
@@ -161,13 +173,17 @@ final class StallMeter {
     boolean hasAnswered = last != null && !last.isCompletedExceptionally();
     if (hasAnswered) {
       Set<String> names = new HashSet<>(inFlight);
-      names.addAll(faultsIn(before).keySet()); // Ask again about the topics that were faulty, even if they have no record in flight at the moment.
+      names.addAll(
+          faultsIn(before)
+              .keySet()); // Ask again about the topics that were faulty, even if they have no
+      // record in flight at the moment.
       if (blockedIn != null) {
         names.add(blockedIn);
       }
       answers = topics.describe(names);
     }
-    // Restart the timer that measures how long Kafka's answers have stayed the same. Only faulty topics are compared, because the set of healthy topics in flight changes all the time.
+    // Restart the timer that measures how long Kafka's answers have stayed the same. Only faulty
+    // topics are compared, because the set of healthy topics in flight changes all the time.
     if (!hasAnswered || !faultsIn(answers).equals(faultsIn(before))) {
       steady = new Wait();
     }

@@ -20,8 +20,11 @@ import org.slf4j.LoggerFactory;
  * Connect never retries a task that it could not create, for example because an SMT failed in
  * {@code configure}. This class has no I/O and no thread of its own. Thread-safe.
  *
- * <p>A task answers, with a {@link RestartAnswer}, as soon as Connect starts it. A task that fails afterwards has therefore answered too. A task of release 0.7.0 never answers, even if it is running. So a silent task, which is a task that has not answered, is restarted only while the database shows it as absent (see {@link Presence}).
- * Connect stops a paused connector, which ends the repetition.
+ * <p>A task answers, with a {@link RestartAnswer}, as soon as Connect starts it. A task that fails
+ * afterwards has therefore answered too. A task of release 0.7.0 never answers, even if it is
+ * running. So a silent task, which is a task that has not answered, is restarted only while the
+ * database shows it as absent (see {@link Presence}). Connect stops a paused connector, which ends
+ * the repetition.
  */
 public final class StandingRestart {
 
@@ -137,7 +140,8 @@ public final class StandingRestart {
   }
 
   /**
-   * Restarts the tasks, and passes them the last {@link RestartRequest}, which carries what earlier tasks have found.
+   * Restarts the tasks, and passes them the last {@link RestartRequest}, which carries what earlier
+   * tasks have found.
    *
    * @param stands whether to repeat the restart until all tasks have answered
    */
@@ -176,7 +180,9 @@ public final class StandingRestart {
         unanswered = null;
       }
     } else if (answer.restartId() >= restart.firstId && answer.restartId() < id) {
-      // This answers an earlier repetition of the restart, so starting a task takes longer than the pause. Lengthen the pause, or each repetition would interrupt the start that the previous one caused.
+      // This answers an earlier repetition of the restart, so starting a task takes longer than the
+      // pause. Lengthen the pause, or each repetition would interrupt the start that the previous
+      // one caused.
       restart.postpone(2 * (ticker.epochMillis() - answer.restartId()));
     }
   }
@@ -186,7 +192,10 @@ public final class StandingRestart {
     return unanswered == null;
   }
 
-  /** Postpones the next repetition of a restart. Call it if the connector has been unable to receive messages, so that the tasks have time to repeat the answers that it has missed. */
+  /**
+   * Postpones the next repetition of a restart. Call it if the connector has been unable to receive
+   * messages, so that the tasks have time to repeat the answers that it has missed.
+   */
   synchronized void listensAgain() {
     if (unanswered != null) {
       unanswered.postpone(0);

@@ -14,9 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries a task's request for a restart, and the restarted task's answer, to the connector. It takes the place of {@link RestartChannel} for the stores that lack PostgreSQL's notifications. The store keeps one message, which the
- * connector polls. A request stays there until an answer replaces it. Two tasks can overwrite each
- * other's message, so each task keeps reading the store, and posts its message again if necessary, until it sees that the message has taken effect.
+ * Carries a task's request for a restart, and the restarted task's answer, to the connector. It
+ * takes the place of {@link RestartChannel} for the stores that lack PostgreSQL's notifications.
+ * The store keeps one message, which the connector polls. A request stays there until an answer
+ * replaces it. Two tasks can overwrite each other's message, so each task keeps reading the store,
+ * and posts its message again if necessary, until it sees that the message has taken effect.
  */
 public final class StoreRestarts implements AutoCloseable {
 
@@ -84,7 +86,9 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /**
-   * Passes a request or an answer to the connector's {@link StandingRestart}. A request from release 0.7.0 is ignored if it was already in the store when this connector started. No answer ever replaces such a request, so it is a leftover that was meant for earlier tasks.
+   * Passes a request or an answer to the connector's {@link StandingRestart}. A request from
+   * release 0.7.0 is ignored if it was already in the store when this connector started. No answer
+   * ever replaces such a request, so it is a leftover that was meant for earlier tasks.
    */
   private static void take(String message, boolean precedesConnector, StandingRestart restart) {
     RestartRequest request = RestartRequest.parse(message);
@@ -100,7 +104,12 @@ public final class StoreRestarts implements AutoCloseable {
    */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();
-    RestartRequest standing = RestartRequest.parse(request.standing().text()); // Convert the request to text and back, so that it equals the request that is later read from the store.
+    RestartRequest standing =
+        RestartRequest.parse(
+            request
+                .standing()
+                .text()); // Convert the request to text and back, so that it equals the request
+    // that is later read from the store.
     AtomicBoolean isPosted = new AtomicBoolean();
     resend(
         Resending.ofRequest(Ticker.SYSTEM),
@@ -113,7 +122,10 @@ public final class StoreRestarts implements AutoCloseable {
       String message = lastMessage();
       RestartRequest stored = RestartRequest.parse(message);
       if (stored.atMillis() >= request.atMillis()) {
-        return !stored.equals(request); // If the store still has this request, keep waiting. If it has a different request that is at least as new, stop, because that request restarts all tasks too.
+        return !stored.equals(
+            request); // If the store still has this request, keep waiting. If it has a different
+        // request that is at least as new, stop, because that request restarts all
+        // tasks too.
       } else if (RestartAnswer.parse(message).filter(each -> each.follows(request)).isPresent()) {
         return true;
       }
@@ -123,7 +135,10 @@ public final class StoreRestarts implements AutoCloseable {
     return false;
   }
 
-  /** Tells the connector that Connect has started a task, if the connector is waiting for that answer. Returns at once. */
+  /**
+   * Tells the connector that Connect has started a task, if the connector is waiting for that
+   * answer. Returns at once.
+   */
   public void answer(Map<String, String> taskSettings, int task) {
     RestartAnswer.of(taskSettings, task)
         .ifPresent(own -> resend(Resending.ofAnswer(Ticker.SYSTEM), () -> isAnswerSettled(own)));
@@ -144,7 +159,9 @@ public final class StoreRestarts implements AutoCloseable {
   }
 
   /**
-   * Repeats an attempt in the background. The task may already have stopped and closed its store, in which case nothing else would close what an attempt opens. Each attempt therefore closes the store again.
+   * Repeats an attempt in the background. The task may already have stopped and closed its store,
+   * in which case nothing else would close what an attempt opens. Each attempt therefore closes the
+   * store again.
    */
   private void resend(Resending resending, Attempt attempt) {
     start(() -> resending.until(() -> isLast(attempt)));

@@ -14,12 +14,18 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the {@link History} of what earlier tasks have found, asks the {@link Policy} what to do about each observation, and requests every restart. Thread-safe. */
+/**
+ * Keeps the {@link History} of what earlier tasks have found, asks the {@link Policy} what to do
+ * about each observation, and requests every restart. Thread-safe.
+ */
 final class Supervisor {
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
 
-  /** If a task is still running this long after it has requested a restart, it may request the restart again. */
+  /**
+   * If a task is still running this long after it has requested a restart, it may request the
+   * restart again.
+   */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   private record Request(long atNanos, boolean isAfterFault) {}
@@ -33,7 +39,8 @@ final class Supervisor {
   /**
    * Reads what the earlier tasks have found.
    *
-   * @throws ConnectException if the previous task was blocked by a missing topic, and this task cannot hold that topic's events back in order to continue with the others
+   * @throws ConnectException if the previous task was blocked by a missing topic, and this task
+   *     cannot hold that topic's events back in order to continue with the others
    */
   Supervisor(ConnectorModel connector, Policy policy, Surroundings outside) {
     this.policy = policy;
@@ -78,7 +85,10 @@ final class Supervisor {
     }
   }
 
-  /** If the policy's verdict calls for a restart, reports its explanation, and asks the connector for a new task with the verdict's history. */
+  /**
+   * If the policy's verdict calls for a restart, reports its explanation, and asks the connector
+   * for a new task with the verdict's history.
+   */
   void restartIfDue(Verdict verdict) {
     Verdict.Restart restart = verdict.restart();
     if (restart == null) {
@@ -103,7 +113,10 @@ final class Supervisor {
                     .requestRestart(HistoryText.write(restart.history(), ticker.epochMillis())));
   }
 
-  /** Whether this task has requested a restart because of a fault, and so expects no further acknowledgments from its producer. */
+  /**
+   * Whether this task has requested a restart because of a fault, and so expects no further
+   * acknowledgments from its producer.
+   */
   boolean hasGivenUp() {
     Request pending = last;
     return pending != null && pending.isAfterFault;

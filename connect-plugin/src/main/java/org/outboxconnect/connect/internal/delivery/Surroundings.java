@@ -5,10 +5,13 @@ import java.util.function.Supplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * All that a {@link Delivery} needs from outside. {@link WorkerSetup} supplies these from a real worker, and the simulation in the tests supplies substitutes.
+ * All that a {@link Delivery} needs from outside. {@link WorkerSetup} supplies these from a real
+ * worker, and the simulation in the tests supplies substitutes.
  *
- * @param describer asks Kafka about the state of topics; it returns no answers if the producer has no {@code OutboxInterceptor}
- * @param probeKafka sends a test request to Kafka; the future completes normally once the brokers have answered
+ * @param describer asks Kafka about the state of topics; it returns no answers if the producer has
+ *     no {@code OutboxInterceptor}
+ * @param probeKafka sends a test request to Kafka; the future completes normally once the brokers
+ *     have answered
  */
 record Surroundings(
     ConnectWorker worker,

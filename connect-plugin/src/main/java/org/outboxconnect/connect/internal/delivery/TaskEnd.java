@@ -9,7 +9,10 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation.Passed;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
-/** Infers why a task is stopping, because Connect stops a failed task in the same way as a healthy task, without giving a reason. */
+/**
+ * Infers why a task is stopping, because Connect stops a failed task in the same way as a healthy
+ * task, without giving a reason.
+ */
 record TaskEnd(
     ConnectorModel connector,
     SendGate gate,
@@ -20,7 +23,8 @@ record TaskEnd(
   /**
    * What has caused the task to fail.
    *
-   * @param record the record at which the task has failed; null if the observation is not about a record
+   * @param record the record at which the task has failed; null if the observation is not about a
+   *     record
    */
   record Cause(Observation observation, @Nullable SourceRecord record) {
     static final Cause NONE = new Cause(Observation.NOTHING, null);
@@ -88,10 +92,14 @@ record TaskEnd(
 
   private Observation atRecord(
       SourceRecord record, Diagnosis diagnosis, Passed passed, EventSource source) {
-    // The failure need not come from an SMT or a converter: Connect also fails at a record whose topic it cannot describe or create. So if nothing points to the SMTs and converters, check the topic.
+    // The failure need not come from an SMT or a converter: Connect also fails at a record whose
+    // topic it cannot describe or create. So if nothing points to the SMTs and converters, check
+    // the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // Decide whether the restarted task can tell which events go to this topic. It can if there are no SMTs that could change the topic. It can also under CDC (a source that does not resend), because a CDC task that parks events fails if an SMT chooses another topic.
+      // Decide whether the restarted task can tell which events go to this topic. It can if there
+      // are no SMTs that could change the topic. It can also under CDC (a source that does not
+      // resend), because a CDC task that parks events fails if an SMT chooses another topic.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -122,7 +130,8 @@ record TaskEnd(
    *
    * @param isSlow whether a record has waited for several seconds
    */
-  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
+  @SuppressWarnings(
+      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   Optional<String> describeFailure(boolean isSlow) {
     ConnectWorker worker = outside.worker();
     SourceRecord oldest = gate.oldest();
@@ -136,7 +145,8 @@ record TaskEnd(
                   inspector.describe(oldest),
                   gate.alone() != oldest ? ", which need not be the rejected one" : ""));
     } else if (oldest != null && (isOutage || isSlow)) {
-      // Report even a short wait. A worker that loses its group coordinator stops its tasks before the wait has lasted long enough to be counted as a publish error.
+      // Report even a short wait. A worker that loses its group coordinator stops its tasks before
+      // the wait has lasted long enough to be counted as a publish error.
       return Optional.of(
           "The task stopped while Kafka was not acknowledging records. Check the brokers and the producer's credentials: a worker that cannot reach Kafka stops its tasks.");
     } else if (unfinished != null && !worker.hasClosedProducer()) {

@@ -20,7 +20,11 @@ public record TopicAccess(Access access, int partitions, Set<Integer> unavailabl
     return new TopicAccess(access, 1, access == Access.UNAVAILABLE ? Set.of(0) : Set.of());
   }
 
-  /** Returns the access that applies to one record. If only some partitions are unavailable, the result is {@code EXISTS} for a record that is known to go to a healthy partition, and {@code UNAVAILABLE} for any other record. */
+  /**
+   * Returns the access that applies to one record. If only some partitions are unavailable, the
+   * result is {@code EXISTS} for a record that is known to go to a healthy partition, and {@code
+   * UNAVAILABLE} for any other record.
+   */
   public Access accessFor(SourceRecord record, EventInspector inspector) {
     if (access != Access.UNAVAILABLE || partitions == 1) {
       return access;

@@ -8,13 +8,19 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * What the {@link SendGate} knows about each topic: the records that the topic has accepted, and how much of its window, its limit on bytes in flight, is in use. The gate is the task's send queue. If a topic might refuse a record, the gate sends that record alone: no later record follows until its outcome is known. Not thread-safe.
+ * What the {@link SendGate} knows about each topic: the records that the topic has accepted, and
+ * how much of its window, its limit on bytes in flight, is in use. The gate is the task's send
+ * queue. If a topic might refuse a record, the gate sends that record alone: no later record
+ * follows until its outcome is known. Not thread-safe.
  *
  * <p>A broker refuses a single record for its size, for a missing key or for its timestamp.
  */
 final class TopicLimits {
 
-  /** Every topic is assumed to accept a record of this size, unless {@link #assumeNothing} has been called. */
+  /**
+   * Every topic is assumed to accept a record of this size, unless {@link #assumeNothing} has been
+   * called.
+   */
   static final int SMALL = 1_024;
 
   /** The bytes that are allowed for the headers and framing that a record gets later. */
@@ -31,7 +37,8 @@ final class TopicLimits {
   private static final long RECENT_MILLIS = 60_000;
 
   /**
-   * How many records of a refusing topic are sent alone. The number is large enough to reach the record that caused the refusal, wherever it was in a refused batch or an aborted transaction.
+   * How many records of a refusing topic are sent alone. The number is large enough to reach the
+   * record that caused the refusal, wherever it was in a refused batch or an aborted transaction.
    */
   private static final int SUSPECTS = 10_000;
 
@@ -68,13 +75,18 @@ final class TopicLimits {
     this.windows = windows;
   }
 
-  /** Drops the assumption that every topic accepts small records, and uses the topics' actual settings. A task that parks needs this, because it must always be able to tell which record was refused. */
+  /**
+   * Drops the assumption that every topic accepts small records, and uses the topics' actual
+   * settings. A task that parks needs this, because it must always be able to tell which record was
+   * refused.
+   */
   void assumeNothing(TopicWatch facts) {
     watch = facts;
   }
 
   /**
-   * Sends the next records of these topics alone. Each topic has refused one of several records in flight, and it is not yet known which record that was.
+   * Sends the next records of these topics alone. Each topic has refused one of several records in
+   * flight, and it is not yet known which record that was.
    */
   void distrust(List<String> topics) {
     topics.forEach(topic -> refusing.put(topic, SUSPECTS));
@@ -133,7 +145,10 @@ final class TopicLimits {
     return Math.abs(shape.ageMillis) > Math.max(RECENT_MILLIS, 2 * proven);
   }
 
-  /** Notes that a topic has accepted a record that was sent alone, so that similar records need not be sent alone. */
+  /**
+   * Notes that a topic has accepted a record that was sent alone, so that similar records need not
+   * be sent alone.
+   */
   void accepted(Shape shape) {
     if (shape.topic == null) {
       return;

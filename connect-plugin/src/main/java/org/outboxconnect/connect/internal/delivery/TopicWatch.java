@@ -25,7 +25,9 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Partitions;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Settings;
 
 /**
- * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse. It first asks about a topic at that topic's first event, and then at each {@link #refresh}. Thread-safe.
+ * Asks Kafka about a task's topics, and predicts from the answers which records Kafka will refuse.
+ * It first asks about a topic at that topic's first event, and then at each {@link #refresh}.
+ * Thread-safe.
  */
 public final class TopicWatch implements ExistingTopics.Source {
 
@@ -44,8 +46,10 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Kafka's last answer.
    *
-   * @param access what the task concludes from that answer, the previous answer and the {@link History} of earlier tasks
-   * @param mostPartitions the highest number of partitions in any answer; 0 if the topic has not existed in any answer
+   * @param access what the task concludes from that answer, the previous answer and the {@link
+   *     History} of earlier tasks
+   * @param mostPartitions the highest number of partitions in any answer; 0 if the topic has not
+   *     existed in any answer
    */
   private record Known(TopicFacts facts, TopicAccess access, long askedNanos, int mostPartitions) {
     boolean hasExisted() {
@@ -122,7 +126,10 @@ public final class TopicWatch implements ExistingTopics.Source {
     return returns.get();
   }
 
-  /** Marks the earlier answers as outdated, so that Kafka is asked again before a refusal is predicted. Call it when an operator may have changed a topic. */
+  /**
+   * Marks the earlier answers as outdated, so that Kafka is asked again before a refusal is
+   * predicted. Call it when an operator may have changed a topic.
+   */
   public void expire() {
     expiredNanos = ticker.nanos();
   }
@@ -190,9 +197,11 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Whether a record's timestamp, given as its age, is further in the past or the future than the topic accepts.
+   * Whether a record's timestamp, given as its age, is further in the past or the future than the
+   * topic accepts.
    *
-   * @param certainty 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may do so, given that the worker's and the broker's clocks can differ
+   * @param certainty 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it
+   *     may do so, given that the worker's and the broker's clocks can differ
    */
   static boolean isUntimely(Settings settings, long ageMillis, int certainty) {
     long limit = ageMillis < 0 ? settings.maxLeadMillis() : settings.maxAgeMillis();
@@ -245,11 +254,17 @@ public final class TopicWatch implements ExistingTopics.Source {
     return new Known(TopicFacts.UNKNOWN, TopicAccess.UNKNOWN, expiredNanos, 0);
   }
 
-  /** Asks Kafka about a topic, and returns the answer. If Kafka is not answering, it returns the last known answer. */
+  /**
+   * Asks Kafka about a topic, and returns the answer. If Kafka is not answering, it returns the
+   * last known answer.
+   */
   TopicFacts ask(String topic) {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
-      returns.incrementAndGet(); // The cleared topics are not refreshed any more. Signal a change, so that the task checks its held events and thereby asks about their topics again.
+      returns
+          .incrementAndGet(); // The cleared topics are not refreshed any more. Signal a change, so
+      // that the task checks its held events and thereby asks about their
+      // topics again.
     }
     known.putIfAbsent(topic, unknown());
     if (ticker.nanos() - silentUntilNanos >= 0) {
@@ -312,7 +327,8 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns the facts with a partition counted as unavailable only if it was not healthy in the previous answer either. A single answer can come from the middle of a leader election.
+   * Returns the facts with a partition counted as unavailable only if it was not healthy in the
+   * previous answer either. A single answer can come from the middle of a leader election.
    */
   private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
     if (facts.access() != Access.UNAVAILABLE || !exists(previous)) {
@@ -334,7 +350,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicAccess conclude(String topic, TopicFacts facts) {
     History.Note note = history.topics().get(topic);
     Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());
-    // If the topic's min.insync.replicas cannot be read, the only evidence of too few replicas is that a record got stuck in an earlier task. Count a partition as unavailable if it has no more in-sync replicas than at that time.
+    // If the topic's min.insync.replicas cannot be read, the only evidence of too few replicas is
+    // that a record got stuck in an earlier task. Count a partition as unavailable if it has no
+    // more in-sync replicas than at that time.
     if (note != null && note.provesTooFew(ticker.epochMillis())) {
       unavailable.addAll(facts.partitions().withAtMost(note.fewestInSync()));
     }

@@ -31,7 +31,10 @@ public final class WorkerSetup {
    */
   public record Task(Map<String, String> settings, int index, SourceTaskContext context) {}
 
-  /** Starts the delivery. Call it on the task's thread, because it also sets the thread-local state that the SMTs and the converter use there. */
+  /**
+   * Starts the delivery. Call it on the task's thread, because it also sets the thread-local state
+   * that the SMTs and the converter use there.
+   */
   public Delivery start(
       Task task, EventInspector inspector, EventSource source, Feedback feedback) {
     ConnectorModel connector = new ConnectorModel(task.settings);
@@ -61,7 +64,9 @@ public final class WorkerSetup {
   }
 
   private ConnectWorker observe(Task task) {
-    // Read the metrics under the client ID that the connector's settings imply, not under the producer's actual ID. If the worker gives all producers one ID, the metrics under that ID may be another task's.
+    // Read the metrics under the client ID that the connector's settings imply, not under the
+    // producer's actual ID. If the worker gives all producers one ID, the metrics under that ID may
+    // be another task's.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =
@@ -89,7 +94,10 @@ public final class WorkerSetup {
     return worker;
   }
 
-  /** Returns once the brokers have answered. It looks up a dummy offset, because Connect reads its offsets topic to the end before it answers such a lookup. */
+  /**
+   * Returns once the brokers have answered. It looks up a dummy offset, because Connect reads its
+   * offsets topic to the end before it answers such a lookup.
+   */
   private static void probeKafka(SourceTaskContext context) {
     context.offsetStorageReader().offset(Map.of("outbox", "probe"));
   }
@@ -100,7 +108,8 @@ public final class WorkerSetup {
     final ExecutorService probes;
 
     Threads(String connector) {
-      // Use one thread for each of the three repeated jobs of Delivery, and one for probeKafka, because all of them can block during an outage.
+      // Use one thread for each of the three repeated jobs of Delivery, and one for probeKafka,
+      // because all of them can block during an outage.
       watchers =
           Executors.newScheduledThreadPool(4, Daemons.named("outbox-stall-watch-" + connector));
       probes = Executors.newSingleThreadExecutor(Daemons.named("outbox-probes-" + connector));

@@ -17,9 +17,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes an event's trace context current on the task's thread while Connect sends its record.
  * OpenTelemetry's interceptor and agent replace {@code traceparent} with a child of the current
- * span. If no span were current, they would start a new trace, and the record would lose its link to the writer's trace.
+ * span. If no span were current, they would start a new trace, and the record would lose its link
+ * to the writer's trace.
  *
- * <p>The alternative, which the embedded relay uses, is to restore the original header after OpenTelemetry has replaced it. That is not done here, because it would need a {@code producer.override} setting. This class calls OpenTelemetry by reflection, because the current context belongs to the worker's copy of the OpenTelemetry API, not to this plugin.
+ * <p>The alternative, which the embedded relay uses, is to restore the original header after
+ * OpenTelemetry has replaced it. That is not done here, because it would need a {@code
+ * producer.override} setting. This class calls OpenTelemetry by reflection, because the current
+ * context belongs to the worker's copy of the OpenTelemetry API, not to this plugin.
  */
 public final class WriterTrace {
 
@@ -32,7 +36,10 @@ public final class WriterTrace {
 
   private WriterTrace() {}
 
-  /** Enables {@link #enter} on the calling thread, which must be the task's thread. It has no effect on a worker without OpenTelemetry. */
+  /**
+   * Enables {@link #enter} on the calling thread, which must be the task's thread. It has no effect
+   * on a worker without OpenTelemetry.
+   */
   static void start() {
     stop();
     WriterTrace trace = new WriterTrace();

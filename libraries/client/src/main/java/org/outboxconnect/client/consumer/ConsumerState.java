@@ -9,7 +9,8 @@ import java.util.TreeSet;
  * What keeps a running {@link InboxConsumer} from making progress.
  *
  * @param handlerTime how long the current call of the handler has run; zero if there is none
- * @param waitingPartitions the partitions that are paused until a service that the handler depends on is available again, each in the form {@code topic-0}
+ * @param waitingPartitions the partitions that are paused until a service that the handler depends
+ *     on is available again, each in the form {@code topic-0}
  * @param missingTopics the topics that do not exist, or that the consumer may not describe
  */
 public record ConsumerState(

@@ -9,10 +9,7 @@ public enum DeadLetterReason {
   /** The process crashed during the last attempt. */
   PROCESS_ENDED,
 
-  /**
-   * The record has no valid ID, or its payload cannot be read. It was not
-   * retried.
-   */
+  /** The record has no valid ID, or its payload cannot be read. It was not retried. */
   UNREADABLE,
 
   /** An earlier record with its key was dead-lettered, and the policy is {@link KeyPolicy#WAIT}. */

@@ -8,8 +8,9 @@ public enum FailureAction {
    */
   RETRY,
   /**
-   * A service that the handler depends on is down. Pauses the record's partition and retries without counting an attempt.
-   * Once the outage has outlasted the consumer's {@code maxWait}, this acts like {@link #RETRY}.
+   * A service that the handler depends on is down. Pauses the record's partition and retries
+   * without counting an attempt. Once the outage has outlasted the consumer's {@code maxWait}, this
+   * acts like {@link #RETRY}.
    */
   WAIT,
   /** A retry would not help, so the record is dead-lettered now. */

@@ -30,7 +30,11 @@ import org.outboxconnect.contract.internal.Backoff;
  * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record
  * gets {@link Builder#attempts} attempts, counted across crashes. It then goes to the dead-letter
  * topic and has a row in {@code inbox_parked} until {@link DeadLetters#redrive} applies it. Outages
- * of the database, brokers or payload store are retried indefinitely and do not count as attempts. However, if the database connection breaks three times in a row while the handler runs, that counts as a failure of the handler. If the database is restored or a topic is recreated, the consumer goes back to earlier offsets. After a crash, the consumer that takes over the partition processes the records that were in flight one at a time.
+ * of the database, brokers or payload store are retried indefinitely and do not count as attempts.
+ * However, if the database connection breaks three times in a row while the handler runs, that
+ * counts as a failure of the handler. If the database is restored or a topic is recreated, the
+ * consumer goes back to earlier offsets. After a crash, the consumer that takes over the partition
+ * processes the records that were in flight one at a time.
  */
 public final class InboxConsumer implements AutoCloseable {
 
@@ -52,8 +56,8 @@ public final class InboxConsumer implements AutoCloseable {
 
   /**
    * Waits for the brokers, joins the group and processes records until {@link #close} is called or
-   * this thread is interrupted. After an interrupt, the thread's interrupt flag stays set. While no broker answers, it logs a
-   * warning every 30 seconds.
+   * this thread is interrupted. After an interrupt, the thread's interrupt flag stays set. While no
+   * broker answers, it logs a warning every 30 seconds.
    *
    * @throws InboxConsumerException if the dead-letter topic, a table or a privilege is missing, or
    *     a setting is wrong. The consumer has left the group, and nothing is lost
@@ -136,7 +140,9 @@ public final class InboxConsumer implements AutoCloseable {
 
     /**
      * Accepts records of a topic whose header {@code id} is not a UUID, and maps it with {@link
-     * MessageIds#of}. This is needed only for records that another product relays. If your own outbox table is adopted, so that a trigger forwards its rows to Outbox Connect, its records already carry a UUID in {@code eventId}. Only one table may write such IDs to the topic.
+     * MessageIds#of}. This is needed only for records that another product relays. If your own
+     * outbox table is adopted, so that a trigger forwards its rows to Outbox Connect, its records
+     * already carry a UUID in {@code eventId}. Only one table may write such IDs to the topic.
      *
      * @param source a fixed name for that table; changing it makes applied messages look new
      */
@@ -153,7 +159,8 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a function that identifies messages by their content. A message that was applied before the function was set has another ID in the inbox, so it is not recognized as a duplicate.
+     * Sets a function that identifies messages by their content. A message that was applied before
+     * the function was set has another ID in the inbox, so it is not recognized as a duplicate.
      */
     public Builder idFunction(IdFunction function) {
       options.idFunction = requireNonNull(function, "function");
@@ -191,7 +198,8 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets a {@link MessageContext}, which runs the application's code around each message's transaction. Setting it implies {@link TransactionPer#RECORD}.
+     * Sets a {@link MessageContext}, which runs the application's code around each message's
+     * transaction. Setting it implies {@link TransactionPer#RECORD}.
      */
     public Builder context(MessageContext context) {
       options.context = requireNonNull(context, "context");
@@ -205,7 +213,11 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets how long a partition waits for a service that the handler depends on, before failures count as attempts; see {@link FailureAction#WAIT}. The default is 10 minutes, and zero turns the waiting off. The time starts again when the handler succeeds, and when the partition is assigned to another consumer. Once the time has run out, the records that are already in the topic do not get a new waiting period.
+     * Sets how long a partition waits for a service that the handler depends on, before failures
+     * count as attempts; see {@link FailureAction#WAIT}. The default is 10 minutes, and zero turns
+     * the waiting off. The time starts again when the handler succeeds, and when the partition is
+     * assigned to another consumer. Once the time has run out, the records that are already in the
+     * topic do not get a new waiting period.
      */
     public Builder maxWait(Duration maxWait) {
       options.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");
@@ -274,10 +286,10 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Handles the records of up to this many keys at the same time, even if they are in the same partition. It is off by default.
-     * The records of a key still run in order, each in its own transaction, and records without a
-     * key count as one key of their partition. While a record waits for a retry, only its key
-     * waits.
+     * Handles the records of up to this many keys at the same time, even if they are in the same
+     * partition. It is off by default. The records of a key still run in order, each in its own
+     * transaction, and records without a key count as one key of their partition. While a record
+     * waits for a retry, only its key waits.
      *
      * <p>The handler, the filter and the context must be thread-safe, and the pool should have one
      * connection more than this number. The consumer reads up to 20,000 records or 32 MiB ahead,
@@ -333,7 +345,11 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Fetches payloads of up to 64 MiB from the payload store to which the writer has uploaded them. Without a payload store, a record that carries only a reference to its payload is dead-lettered. */
+    /**
+     * Fetches payloads of up to 64 MiB from the payload store to which the writer has uploaded
+     * them. Without a payload store, a record that carries only a reference to its payload is
+     * dead-lettered.
+     */
     public Builder payloadStore(PayloadStore store) {
       return payloadStore(store, StoredPayloads.NONE.maxBytes());
     }
@@ -341,7 +357,9 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Fetches and verifies the payloads that were published by reference.
      *
-     * @param maxBytes the size limit. A record with a larger payload is dead-lettered. If the payloads of a batch together exceed the limit, the batch is processed one record at a time
+     * @param maxBytes the size limit. A record with a larger payload is dead-lettered. If the
+     *     payloads of a batch together exceed the limit, the batch is processed one record at a
+     *     time
      */
     public Builder payloadStore(PayloadStore store, int maxBytes) {
       options.payloads = new StoredPayloads(requireNonNull(store, "store"), maxBytes);

@@ -16,10 +16,11 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A record of the topic. Immutable. If the record refers to a payload in a payload store, such as S3, the handler gets that
- * payload and its content type.
+ * A record of the topic. Immutable. If the record refers to a payload in a payload store, such as
+ * S3, the handler gets that payload and its content type.
  *
- * @param id the event's id, from the header {@code id}, or from the header {@code eventId} if {@code id} is missing. Without either header, the ID is derived from the position
+ * @param id the event's id, from the header {@code id}, or from the header {@code eventId} if
+ *     {@code id} is missing. Without either header, the ID is derived from the position
  * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is
  *     {@code 0x} and its hexadecimal digits; see {@link #keyBytes}
  * @param value the record's value as text, null for a tombstone; see also {@link #ofBytes}
@@ -36,7 +37,11 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * The name of a marker entry in the field {@code headers}, which says that the value is not UTF-8. Such a value is held in the string {@code value}, with one character per byte. A separate record component for the bytes is not an option, because it would break the record patterns of existing programs. The accessors hide both the encoding and the marker. No Kafka record can have a header with this name, because the name is not valid Unicode.
+   * The name of a marker entry in the field {@code headers}, which says that the value is not
+   * UTF-8. Such a value is held in the string {@code value}, with one character per byte. A
+   * separate record component for the bytes is not an option, because it would break the record
+   * patterns of existing programs. The accessors hide both the encoding and the marker. No Kafka
+   * record can have a header with this name, because the name is not valid Unicode.
    */
   private static final String BINARY = "\uD800binary";
 
@@ -105,7 +110,9 @@ public record InboxMessage(
   }
 
   /**
-   * Applies a Kafka deserializer to the topic, headers and value. The deserializer does not get headers that are not UTF-8. As in Kafka's consumer, a tombstone results in null and is not passed to the deserializer.
+   * Applies a Kafka deserializer to the topic, headers and value. The deserializer does not get
+   * headers that are not UTF-8. As in Kafka's consumer, a tombstone results in null and is not
+   * passed to the deserializer.
    */
   public <T> @Nullable T value(Deserializer<T> deserializer) {
     byte[] bytes = bytes();

@@ -26,15 +26,19 @@ import org.outboxconnect.client.internal.InboxSchema;
  *
  * <p>Kafka deletes whole segments, so a record can be read for up to {@code retention.ms} + {@code
  * segment.ms} + {@code message.timestamp.after.max.ms} + {@code log.retention.check.interval.ms}
- * after its append. If {@code keep}, the time for which inbox rows are kept, is at least that sum plus a safety margin, pruning is safe regardless of the consumer group's offsets. If records can live longer, for example with compaction, the group's offsets decide whether pruning is safe; see {@link
- * PruneReason.Kind}.
+ * after its append. If {@code keep}, the time for which inbox rows are kept, is at least that sum
+ * plus a safety margin, pruning is safe regardless of the consumer group's offsets. If records can
+ * live longer, for example with compaction, the group's offsets decide whether pruning is safe; see
+ * {@link PruneReason.Kind}.
  *
  * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make it longer
- * than a relay may be down. The cutoff, which is the time before which rows are deleted, is fixed when the check runs, so a long run deletes nothing that
- * the check did not cover.
+ * than a relay may be down. The cutoff, which is the time before which rows are deleted, is fixed
+ * when the check runs, so a long run deletes nothing that the check did not cover.
  *
  * <p>The whole table is pruned, so every consumer with rows in it must be named. Several threads
- * and processes may prune at once. A dead-lettered record may have been applied after all, when Kafka delivered it again. The pruner then deletes its row in {@code inbox_parked} before its inbox row, so that a redrive cannot apply it a second time.
+ * and processes may prune at once. A dead-lettered record may have been applied after all, when
+ * Kafka delivered it again. The pruner then deletes its row in {@code inbox_parked} before its
+ * inbox row, so that a redrive cannot apply it a second time.
  */
 public final class InboxPruner {
 
@@ -74,7 +78,8 @@ public final class InboxPruner {
   }
 
   /**
-   * Checks whether pruning is safe now, without deleting. If Kafka does not answer, pruning counts as unsafe.
+   * Checks whether pruning is safe now, without deleting. If Kafka does not answer, pruning counts
+   * as unsafe.
    *
    * @throws SQLException if the database cannot be queried
    */
@@ -130,7 +135,10 @@ public final class InboxPruner {
     return new PruneReport(check, deleted, batches, false);
   }
 
-  /** Makes running calls of {@link #prune} stop after their current batch, and later calls stop before their first batch. This method does not block. */
+  /**
+   * Makes running calls of {@link #prune} stop after their current batch, and later calls stop
+   * before their first batch. This method does not block.
+   */
   public void stop() {
     stopped.request();
   }
@@ -220,14 +228,19 @@ public final class InboxPruner {
     }
 
     /**
-     * Declares that nobody resets the offsets of the consumer groups that are named with {@link #source}. Pruning is then allowed even if a topic keeps records for longer than {@code keep}.
+     * Declares that nobody resets the offsets of the consumer groups that are named with {@link
+     * #source}. Pruning is then allowed even if a topic keeps records for longer than {@code keep}.
      */
     public Builder acceptOffsetsSetBack() {
       this.offsetsSetBackAccepted = true;
       return this;
     }
 
-    /** Declares that the consumer groups that are named with {@link #source} are never without members for as long as {@code offsets.retention.minutes}, after which Kafka would delete their offsets. */
+    /**
+     * Declares that the consumer groups that are named with {@link #source} are never without
+     * members for as long as {@code offsets.retention.minutes}, after which Kafka would delete
+     * their offsets.
+     */
     public Builder acceptOffsetsExpire() {
       this.offsetsExpireAccepted = true;
       return this;

@@ -9,7 +9,9 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
 
 /**
- * The consumer group and the topics from which one consumer receives its messages. {@link InboxPruner} inspects them to determine whether messages in the inbox can be redelivered. Immutable.
+ * The consumer group and the topics from which one consumer receives its messages. {@link
+ * InboxPruner} inspects them to determine whether messages in the inbox can be redelivered.
+ * Immutable.
  *
  * @param consumer its name in the inbox
  * @param group its {@code group.id}
@@ -45,7 +47,9 @@ public record InboxSource(
    * Creates a source from the settings of its Kafka consumer.
    *
    * @param consumer its name in the inbox
-   * @param settings the consumer's settings, of which only {@code group.id} and {@code auto.offset.reset} are read. If the latter is missing, {@code earliest} is assumed, which leads to the strictest check
+   * @param settings the consumer's settings, of which only {@code group.id} and {@code
+   *     auto.offset.reset} are read. If the latter is missing, {@code earliest} is assumed, which
+   *     leads to the strictest check
    * @param topics all topics that it reads
    * @throws IllegalArgumentException like the constructor
    */

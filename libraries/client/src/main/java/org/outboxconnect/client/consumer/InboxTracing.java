@@ -26,7 +26,9 @@ public final class InboxTracing {
   }
 
   /**
-   * Returns the default tracing. It uses {@code GlobalOpenTelemetry} if OpenTelemetry's API is on the class path and the global instance has been set. In all other cases it uses OpenTelemetry's Java agent, if that agent is running.
+   * Returns the default tracing. It uses {@code GlobalOpenTelemetry} if OpenTelemetry's API is on
+   * the class path and the global instance has been set. In all other cases it uses OpenTelemetry's
+   * Java agent, if that agent is running.
    */
   public static InboxTracing global() {
     JavaAgent agent = JavaAgent.running().orElse(null);

@@ -6,16 +6,21 @@ import org.jspecify.annotations.Nullable;
  * Sets up the thread for a message before its transaction begins, for example with a tenant, an MDC
  * or a security context.
  *
- * <p>The context may select another database or schema. The inbox row is then written there, together with the handler's changes. The consumer's rows about its progress, attempts and dead letters stay in the database to which it connects without a context, and are committed afterwards. If the selected database does not exist or has no inbox,
- * that counts as a failure of the handler.
+ * <p>The context may select another database or schema. The inbox row is then written there,
+ * together with the handler's changes. The consumer's rows about its progress, attempts and dead
+ * letters stay in the database to which it connects without a context, and are committed
+ * afterwards. If the selected database does not exist or has no inbox, that counts as a failure of
+ * the handler.
  */
 @FunctionalInterface
 public interface MessageContext {
 
   /**
-   * Sets the context. This is called for every message, even one that turns out to be a duplicate. An exception counts as a failure of the handler.
+   * Sets the context. This is called for every message, even one that turns out to be a duplicate.
+   * An exception counts as a failure of the handler.
    *
-   * @param message the message. If its payload is in a payload store, the payload has not been fetched yet, and the value is only the reference to it
+   * @param message the message. If its payload is in a payload store, the payload has not been
+   *     fetched yet, and the value is only the reference to it
    * @return what removes the context when the transaction has ended; null if this message needs
    *     none
    */

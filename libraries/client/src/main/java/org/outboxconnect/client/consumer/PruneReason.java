@@ -19,9 +19,9 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
   public enum Kind {
 
     /**
-     * The topic retains records for longer than {@code keep}, the time for which the pruner keeps inbox rows. So resetting the group's offsets
-     * would redeliver pruned messages. Raise {@code keep}, or call {@link
-     * InboxPruner.Builder#acceptOffsetsSetBack()}.
+     * The topic retains records for longer than {@code keep}, the time for which the pruner keeps
+     * inbox rows. So resetting the group's offsets would redeliver pruned messages. Raise {@code
+     * keep}, or call {@link InboxPruner.Builder#acceptOffsetsSetBack()}.
      */
     OFFSETS_SET_BACK,
 
@@ -35,17 +35,22 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     /** The group has no offsets and would read every record. Start the consumer first. */
     NO_OFFSETS,
 
-    /** The group has {@code auto.offset.reset=by_duration}, with a duration that is longer than {@code keep} allows. If it lost its offsets, it could read pruned messages again. */
+    /**
+     * The group has {@code auto.offset.reset=by_duration}, with a duration that is longer than
+     * {@code keep} allows. If it lost its offsets, it could read pruned messages again.
+     */
     RESET_REACHES_BACK,
 
     /**
-     * Some records after the group's committed offset are older than {@code keep} allows. They may have been handled just before a crash, and would then be redelivered. A Kafka transaction marker at the end of a topic counts as such a record. Let the consumer catch up.
+     * Some records after the group's committed offset are older than {@code keep} allows. They may
+     * have been handled just before a crash, and would then be redelivered. A Kafka transaction
+     * marker at the end of a topic counts as such a record. Let the consumer catch up.
      */
     GROUP_BEHIND,
 
     /**
-     * The topic accepts timestamps that are arbitrarily far in the future, and Kafka retains a record at least until its timestamp. Set {@code
-     * message.timestamp.after.max.ms} on the topic.
+     * The topic accepts timestamps that are arbitrarily far in the future, and Kafka retains a
+     * record at least until its timestamp. Set {@code message.timestamp.after.max.ms} on the topic.
      */
     TIMESTAMPS_UNBOUNDED,
 

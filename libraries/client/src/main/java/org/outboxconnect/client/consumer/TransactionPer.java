@@ -1,7 +1,9 @@
 package org.outboxconnect.client.consumer;
 
 /**
- * How much an {@link InboxConsumer} applies in one transaction. If the application chooses neither value, and its handler takes one record per call, a transaction has as many records as that handler applies in about 100 ms.
+ * How much an {@link InboxConsumer} applies in one transaction. If the application chooses neither
+ * value, and its handler takes one record per call, a transaction has as many records as that
+ * handler applies in about 100 ms.
  */
 public enum TransactionPer {
 
@@ -11,6 +13,9 @@ public enum TransactionPer {
    */
   BATCH,
 
-  /** One record per transaction. Use this if the handler takes locks that other transactions wait for. */
+  /**
+   * One record per transaction. Use this if the handler takes locks that other transactions wait
+   * for.
+   */
   RECORD
 }

@@ -6,10 +6,11 @@ import java.sql.Connection;
  * Lets a framework own the transactions of a consumer and of a redrive, so that what a handler
  * writes through that framework commits together with the inbox.
  *
- * <p>The consumer also runs its own bookkeeping through the runner. It retries after a database outage or a conflict between transactions, such as a deadlock. It recognizes those by an {@link java.sql.SQLException} among the causes of a failure.
- * Any other failure to commit a handler's transaction, such as a late JPA flush or a rollback-only
- * mark, counts as a failure of the handler, unless the inbox shows that the transaction has
- * committed.
+ * <p>The consumer also runs its own bookkeeping through the runner. It retries after a database
+ * outage or a conflict between transactions, such as a deadlock. It recognizes those by an {@link
+ * java.sql.SQLException} among the causes of a failure. Any other failure to commit a handler's
+ * transaction, such as a late JPA flush or a rollback-only mark, counts as a failure of the
+ * handler, unless the inbox shows that the transaction has committed.
  */
 public interface TransactionRunner {
 

@@ -12,7 +12,10 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.SqlDatabase;
 
-/** Wraps a connection, and provides the operations that differ between PostgreSQL and the other SQL databases. */
+/**
+ * Wraps a connection, and provides the operations that differ between PostgreSQL and the other SQL
+ * databases.
+ */
 public sealed interface Backend permits PostgresBackend, StandardBackend {
 
   /**
@@ -33,7 +36,9 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   }
 
   /**
-   * Runs the work on a borrowed connection in auto-commit mode. The connection is first set to auto-commit and READ COMMITTED, because a pool may hand out connections with auto-commit off or at another isolation level.
+   * Runs the work on a borrowed connection in auto-commit mode. The connection is first set to
+   * auto-commit and READ COMMITTED, because a pool may hand out connections with auto-commit off or
+   * at another isolation level.
    */
   static <T> T inAutoCommit(DataSource pool, Work<T> work) throws SQLException {
     return SqlDatabase.borrow(
@@ -45,7 +50,10 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
                     .orElseGet(() -> new PostgresBackend(connection))));
   }
 
-  /** Whether an error aborts the whole transaction. If it does not, the client has to roll the transaction back itself. */
+  /**
+   * Whether an error aborts the whole transaction. If it does not, the client has to roll the
+   * transaction back itself.
+   */
   boolean abortsTransactions();
 
   /**
@@ -54,10 +62,16 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
-  /** Makes the commit of the current transaction wait until it is flushed to disk. A Kafka offset is committed afterwards, so the transaction must not be lost in a crash. */
+  /**
+   * Makes the commit of the current transaction wait until it is flushed to disk. A Kafka offset is
+   * committed afterwards, so the transaction must not be lost in a crash.
+   */
   void requireDurableCommit() throws SQLException;
 
-  /** Looks for a defect in the definition of table {@code inbox}, such as a missing primary key. Only PostgreSQL is checked; the result is empty for other databases. */
+  /**
+   * Looks for a defect in the definition of table {@code inbox}, such as a missing primary key.
+   * Only PostgreSQL is checked; the result is empty for other databases.
+   */
   Optional<InboxDefect> findDefect(InboxSchema schema) throws SQLException;
 
   /** Deletes the inbox row of a message. */
@@ -69,7 +83,10 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** The consumers that have inbox rows. */
   List<String> consumers(InboxSchema schema) throws SQLException;
 
-  /** Deletes up to {@code limit} inbox rows that were received before {@code until}. A backend may start its scan at {@code after}, up to which earlier batches have deleted. */
+  /**
+   * Deletes up to {@code limit} inbox rows that were received before {@code until}. A backend may
+   * start its scan at {@code after}, up to which earlier batches have deleted.
+   */
   Pruned prune(InboxSchema schema, OffsetDateTime until, OffsetDateTime after, int limit)
       throws SQLException;
 

@@ -4,8 +4,8 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 
 /**
- * Logs a warning when a consumer skips more consecutive records as duplicates than a crash or rebalance would explain. Each such run of duplicates is logged once.
- * Thread-safe.
+ * Logs a warning when a consumer skips more consecutive records as duplicates than a crash or
+ * rebalance would explain. Each such run of duplicates is logged once. Thread-safe.
  */
 public final class DuplicateRuns {
   private static final Logger LOG = System.getLogger(DuplicateRuns.class.getName());

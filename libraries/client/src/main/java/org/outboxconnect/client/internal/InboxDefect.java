@@ -30,8 +30,9 @@ public enum InboxDefect {
       "run ALTER TABLE … SET LOGGED, or drop the temporary table");
 
   /**
-   * Returns the name of the table's defect, or NULL. It locks no partition. A unique index is accepted if it covers only columns that the application has added, such as a surrogate key. {@code OFFSET 0} keeps each lookup an index
-   * scan.
+   * Returns the name of the table's defect, or NULL. It locks no partition. A unique index is
+   * accepted if it covers only columns that the application has added, such as a surrogate key.
+   * {@code OFFSET 0} keeps each lookup an index scan.
    */
   static final String QUERY =
       """

@@ -13,7 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON that is published in place of a payload that is kept in a payload store, such as S3. It is an array of a string and an object, so that a consumer cannot mistake it for the event: even a lenient JSON mapper cannot bind such an array to an event's class.
+ * The JSON that is published in place of a payload that is kept in a payload store, such as S3. It
+ * is an array of a string and an object, so that a consumer cannot mistake it for the event: even a
+ * lenient JSON mapper cannot bind such an array to an event's class.
  *
  * @param size in bytes
  * @param sha256 in lower-case hexadecimal
@@ -32,7 +34,10 @@ public record PayloadReference(
   private static final String START = "[\"" + TAG + "\",";
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** Whether a record is a reference. The header {@code content-type} decides. If that header is missing, because the relay has dropped it, the start of the value decides. */
+  /**
+   * Whether a record is a reference. The header {@code content-type} decides. If that header is
+   * missing, because the relay has dropped it, the start of the value decides.
+   */
   public static boolean isReference(@Nullable String contentType, String value) {
     return contentType == null ? value.startsWith(START) : contentType.equals(CONTENT_TYPE);
   }

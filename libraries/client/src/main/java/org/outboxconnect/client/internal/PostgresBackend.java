@@ -66,7 +66,10 @@ public record PostgresBackend(Connection connection) implements Backend {
         message);
   }
 
-  /** Returns the database's current time minus the duration. The duration is subtracted as seconds rather than days, because a day may have 23 hours in the session's time zone. */
+  /**
+   * Returns the database's current time minus the duration. The duration is subtracted as seconds
+   * rather than days, because a day may have 23 hours in the session's time zone.
+   */
   @Override
   public OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException {
     String sql = "SELECT clock_timestamp() - make_interval(secs => ?)";

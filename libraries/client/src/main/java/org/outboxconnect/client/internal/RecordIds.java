@@ -12,7 +12,8 @@ import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
  * The identities of Kafka records within their topic. Inboxes store them, so they must never
- * change. An identity is a UUID that begins with a timestamp if one is available, because a partitioned inbox table is partitioned by that timestamp.
+ * change. An identity is a UUID that begins with a timestamp if one is available, because a
+ * partitioned inbox table is partitioned by that timestamp.
  */
 public final class RecordIds {
   private static final int UUID_LENGTH = 36;
@@ -38,7 +39,10 @@ public final class RecordIds {
   }
 
   /**
-   * Returns the UUID that releases up to 0.7.0 parsed from a value whose groups of digits do not have the usual lengths. Those releases dropped the digits that did not fit. Returns null for any other value. Different values can result in the same truncated UUID, so callers may look it up in an inbox, but must never record it there.
+   * Returns the UUID that releases up to 0.7.0 parsed from a value whose groups of digits do not
+   * have the usual lengths. Those releases dropped the digits that did not fit. Returns null for
+   * any other value. Different values can result in the same truncated UUID, so callers may look it
+   * up in an inbox, but must never record it there.
    */
   public static @Nullable UUID truncatedUuid(@Nullable Header header) {
     boolean isIrregular =
@@ -93,7 +97,8 @@ public final class RecordIds {
   }
 
   /**
-   * Derives the identity of a record without an event ID from its position. The timestamp is included, so that the identity differs when a recreated topic reuses the offset.
+   * Derives the identity of a record without an event ID from its position. The timestamp is
+   * included, so that the identity differs when a recreated topic reuses the offset.
    */
   public static UUID ofPosition(String topic, int partition, long offset, long timestamp) {
     return withTime(

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.function.Function;
 import org.outboxconnect.contract.internal.Causes;
 
-/** A copy of an exception and its causes without their messages, which may quote an event's payload or headers. */
+/**
+ * A copy of an exception and its causes without their messages, which may quote an event's payload
+ * or headers.
+ */
 public final class Redacted extends Exception {
 
   private static final long serialVersionUID = 1L;

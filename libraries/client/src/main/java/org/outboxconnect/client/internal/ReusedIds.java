@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Warns, once for each topic, when a record has the same ID as a recent record, but different content. The inbox skips such a
- * record as a duplicate. This class remembers up to 4,096 IDs. Thread-safe.
+ * Warns, once for each topic, when a record has the same ID as a recent record, but different
+ * content. The inbox skips such a record as a duplicate. This class remembers up to 4,096 IDs.
+ * Thread-safe.
  */
 public final class ReusedIds {
   private static final Logger LOG = System.getLogger(ReusedIds.class.getName());

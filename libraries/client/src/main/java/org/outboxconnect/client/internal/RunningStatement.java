@@ -30,10 +30,12 @@ public final class RunningStatement {
   private RunningStatement() {}
 
   /**
-   * Asks the server to cancel the statement that runs on this connection. Without this request, the server keeps running the statement, and keeps its locks, after the client has disconnected.
+   * Asks the server to cancel the statement that runs on this connection. Without this request, the
+   * server keeps running the statement, and keeps its locks, after the client has disconnected.
    */
   public static void cancel(Connection connection) {
-    // Use a separate thread, because the drivers open a second connection to cancel, which may hang.
+    // Use a separate thread, because the drivers open a second connection to cancel, which may
+    // hang.
     Daemons.runAndWait("inbox-cancel", () -> cancelNow(connection), TIMEOUT_MILLIS);
   }
 

@@ -13,7 +13,10 @@ import org.outboxconnect.sql.internal.Expiry;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** The {@link Backend} for the SQL databases other than PostgreSQL, such as MySQL. Each of them has an {@link SqlDialect}. */
+/**
+ * The {@link Backend} for the SQL databases other than PostgreSQL, such as MySQL. Each of them has
+ * an {@link SqlDialect}.
+ */
 public record StandardBackend(Sql sql) implements Backend {
 
   /** Returns the connection's {@link Sql}, for code that runs only on such a database. */

@@ -10,19 +10,24 @@ import org.outboxconnect.client.InboxOutcome;
 import org.outboxconnect.client.internal.jdbc.ManagedSavepoint;
 
 /**
- * Recognizes a record that an earlier release has applied under a truncated ID. Releases up to 0.7.0 dropped digits of some IDs when they parsed them as UUIDs; see {@link RecordIds#truncatedUuid}.
+ * Recognizes a record that an earlier release has applied under a truncated ID. Releases up to
+ * 0.7.0 dropped digits of some IDs when they parsed them as UUIDs; see {@link
+ * RecordIds#truncatedUuid}.
  */
 public final class TruncatedIds {
 
   private TruncatedIds() {}
 
   /**
-   * Whether the inbox has the ID. To find out, this method inserts the ID and then undoes the insert. Unlike a query, that needs no further privilege. The insert also waits for a consumer of an earlier release that is applying the record at this moment.
+   * Whether the inbox has the ID. To find out, this method inserts the ID and then undoes the
+   * insert. Unlike a query, that needs no further privilege. The insert also waits for a consumer
+   * of an earlier release that is applying the record at this moment.
    */
   public static boolean isRecorded(Inbox inbox, Connection connection, UUID id)
       throws SQLException {
     if (Backend.of(connection) instanceof StandardBackend) {
-      // Undo the insert by deleting the row, not with a savepoint. After a rollback to a savepoint, InnoDB would hold a gap lock until the handler commits.
+      // Undo the insert by deleting the row, not with a savepoint. After a rollback to a savepoint,
+      // InnoDB would hold a gap lock until the handler commits.
       boolean isNew = inbox.record(connection, id) == InboxOutcome.FIRST_TIME;
       if (isNew) {
         inbox.remove(connection, List.of(id));
@@ -36,7 +41,10 @@ public final class TruncatedIds {
     return outcome == InboxOutcome.DUPLICATE;
   }
 
-  /** Warns that a record is skipped as a duplicate. The warning is needed because different IDs can have the same truncated ID, so the inbox row may belong to another event. */
+  /**
+   * Warns that a record is skipped as a duplicate. The warning is needed because different IDs can
+   * have the same truncated ID, so the inbox row may belong to another event.
+   */
   public static void warnOfSkip(String position) {
     System.getLogger(TruncatedIds.class.getName())
         .log(

@@ -12,12 +12,16 @@ import org.outboxconnect.schema.internal.SchemaHistory;
 import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
-/** Finds the installations of the outbox or the inbox, and their versions. It reads only PostgreSQL's catalog, which every role may read. */
+/**
+ * Finds the installations of the outbox or the inbox, and their versions. It reads only
+ * PostgreSQL's catalog, which every role may read.
+ */
 final class InstalledVersions {
 
   /**
-   * Finds the version that each installation states in its function {@code outbox_installed_version} or {@code inbox_installed_version}. It reads the function's source, because
-   * calling the function would need privileges.
+   * Finds the version that each installation states in its function {@code
+   * outbox_installed_version} or {@code inbox_installed_version}. It reads the function's source,
+   * because calling the function would need privileges.
    */
   private static final String STATED =
       """
@@ -41,7 +45,8 @@ final class InstalledVersions {
   private InstalledVersions() {}
 
   /**
-   * Returns the installed version of each schema, those on the search path first. A version that is newer than this release knows is reported as the latest known version.
+   * Returns the installed version of each schema, those on the search path first. A version that is
+   * newer than this release knows is reported as the latest known version.
    */
   static Map<String, Integer> read(Connection connection, SchemaPart part) throws SQLException {
     List<String> names =
@@ -57,13 +62,18 @@ final class InstalledVersions {
     candidates.forEach(
         (schema, objects) -> {
           List<SchemaObject> ours = objects.stream().filter(SchemaHistory::knows).toList();
-          // An installation has both tables and functions. Functions alone are left over from an installation whose tables were dropped, and tables alone are copies that a user has made.
+          // An installation has both tables and functions. Functions alone are left over from an
+          // installation whose tables were dropped, and tables alone are copies that a user has
+          // made.
           boolean hasTable =
               ours.stream().map(SchemaObject::name).anyMatch(part.mainTables()::contains);
           boolean hasFunction = ours.stream().anyMatch(SchemaObject::isRoutine);
           if (hasTable && (hasFunction || withConstraint.contains(schema))) {
             int marked = marked(part, ours);
-            // Early versions do not state their number, and are recognized by a marker: an object that the version is the first to create. Trust the stated version only if the last marker exists. If it does not, a function that states a version is left over from another installation.
+            // Early versions do not state their number, and are recognized by a marker: an object
+            // that the version is the first to create. Trust the stated version only if the last
+            // marker exists. If it does not, a function that states a version is left over from
+            // another installation.
             int version =
                 marked < part.markers().size() ? marked : stated.getOrDefault(schema, marked);
             versions.put(schema, Math.min(version, part.latest()));

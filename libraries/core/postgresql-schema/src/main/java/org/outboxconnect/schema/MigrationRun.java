@@ -83,7 +83,9 @@ final class MigrationRun {
   }
 
   /**
-   * Applies and commits the next missing transaction, if any. It reads the installed version each time, because another instance of the application may have applied the next migration meanwhile.
+   * Applies and commits the next missing transaction, if any. It reads the installed version each
+   * time, because another instance of the application may have applied the next migration
+   * meanwhile.
    */
   private Result attempt(int reached, boolean isRetry) throws SQLException {
     execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
@@ -92,7 +94,8 @@ final class MigrationRun {
     int installed = Math.max(reached, enterSchema());
     List<MigrationTransaction> missing = MigrationTransaction.after(installed, part);
     if (isRetry && !missing.isEmpty()) {
-      // Pause before a retry, so that the writers that the last attempt blocked can continue. The pause holds the advisory lock, so no other instance can start its own attempt meanwhile.
+      // Pause before a retry, so that the writers that the last attempt blocked can continue. The
+      // pause holds the advisory lock, so no other instance can start its own attempt meanwhile.
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
     Set<String> raised = Set.of();
@@ -124,7 +127,9 @@ final class MigrationRun {
         return versions.get(home);
       }
     }
-    // Create the schema only if it is missing, which an empty search path shows. CREATE SCHEMA IF NOT EXISTS is not used, because it needs a privilege on the database even if the schema exists.
+    // Create the schema only if it is missing, which an empty search path shows. CREATE SCHEMA IF
+    // NOT EXISTS is not used, because it needs a privilege on the database even if the schema
+    // exists.
     if (schema != null && path.isEmpty()) {
       execute("CREATE SCHEMA " + quote(schema) + ";" + CreatedSchema.mark(quote(schema)));
     }
@@ -159,7 +164,8 @@ final class MigrationRun {
   }
 
   /**
-   * Adds a hint to a known warning. The released migrations give similar hints themselves, but do not qualify the function to call with its schema. The added hint does.
+   * Adds a hint to a known warning. The released migrations give similar hints themselves, but do
+   * not qualify the function to call with its schema. The added hint does.
    */
   private String withHint(String warning) throws SQLException {
     String home = quote(searchPath().get(0));
@@ -173,7 +179,8 @@ final class MigrationRun {
   }
 
   private static SQLException explain(SQLException cause, String failed) {
-    // Remove the "Where:" part of the server's message, because it repeats the whole source that was running. The full message remains available in the cause.
+    // Remove the "Where:" part of the server's message, because it repeats the whole source that
+    // was running. The full message remains available in the cause.
     String message = String.valueOf(cause.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
     return isLockFailure(cause)
         ? new SQLException(failed + LOCKED, LOCK_NOT_AVAILABLE, cause)

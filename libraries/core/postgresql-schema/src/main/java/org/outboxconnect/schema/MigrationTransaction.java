@@ -10,13 +10,17 @@ import org.outboxconnect.schema.internal.SchemaPart;
  * The migrations that commit together, which take the schema from one version to another.
  *
  * <p>A first installation is one transaction, so that a name clash leaves nothing behind. An
- * upgrade commits each migration separately. In a single transaction, the locks of one migration would keep blocking writers while the next migration waits for its own locks.
+ * upgrade commits each migration separately. In a single transaction, the locks of one migration
+ * would keep blocking writers while the next migration waits for its own locks.
  */
 record MigrationTransaction(SchemaScripts part, int from, int to) {
 
   /**
    * Limits how long a migration can block writers. It first locks all tables in a mode that lets
-   * writers pass. Taking these locks waits for a running VACUUM to end, and makes autovacuum yield, before the migration blocks the writers of any table. The block then sets a short lock timeout for the migration itself, because writers queue behind the migration's requests for stronger locks.
+   * writers pass. Taking these locks waits for a running VACUUM to end, and makes autovacuum yield,
+   * before the migration blocks the writers of any table. The block then sets a short lock timeout
+   * for the migration itself, because writers queue behind the migration's requests for stronger
+   * locks.
    */
   private static final String LIMIT_LOCK_WAITS =
       """
@@ -52,7 +56,10 @@ record MigrationTransaction(SchemaScripts part, int from, int to) {
             .toList();
   }
 
-  /** Returns the transaction's SQL, and then the caller's own SQL ({@code followUp}) for each version that the transaction reaches. */
+  /**
+   * Returns the transaction's SQL, and then the caller's own SQL ({@code followUp}) for each
+   * version that the transaction reaches.
+   */
   List<String> statements(IntFunction<String> followUp) {
     Stream<String> ours =
         from == 0

@@ -14,7 +14,8 @@ import org.outboxconnect.schema.internal.SchemaPart;
 import org.outboxconnect.sql.SqlMigrator;
 
 /**
- * Applies the migrations that a database lacks. It needs neither Flyway nor Liquibase, but can be used alongside either of them.
+ * Applies the migrations that a database lacks. It needs neither Flyway nor Liquibase, but can be
+ * used alongside either of them.
  *
  * <p>It keeps no history table. The catalog shows the installed version, whichever tool applied it.
  */
@@ -46,7 +47,9 @@ public final class SchemaMigrator {
    * <p>On a database other than PostgreSQL, it calls {@link SqlMigrator} instead.
    *
    * @param scripts {@link SchemaScripts#OUTBOX} or {@link SchemaScripts#INBOX}
-   * @param schema the schema, which is created if necessary; if null, the schema on the search path that already has an installation is used. If there is no such schema, the first schema on the search path is used
+   * @param schema the schema, which is created if necessary; if null, the schema on the search path
+   *     that already has an installation is used. If there is no such schema, the first schema on
+   *     the search path is used
    * @throws SQLException if a migration fails, with SQLSTATE 55P03 if it did not get a lock. A
    *     first installation has then changed nothing. An upgrade keeps the earlier migrations, and
    *     the next call continues after them

@@ -50,7 +50,9 @@ public interface SqlDialect {
   }
 
   /**
-   * The clause after a column's name that makes it a computed integer that can be indexed. If the result is empty, the outbox gets no such column, and each poll has to scan past the events that wait behind a parked event.
+   * The clause after a column's name that makes it a computed integer that can be indexed. If the
+   * result is empty, the outbox gets no such column, and each poll has to scan past the events that
+   * wait behind a parked event.
    */
   default Optional<String> generatedInteger(String expression) {
     return Optional.empty();
@@ -116,7 +118,9 @@ public interface SqlDialect {
   }
 
   /**
-   * Finds properties of the database or of these tables that endanger the delivery guarantees. It runs in the application's transaction, so it must not change or commit anything, or make that transaction take its read snapshot.
+   * Finds properties of the database or of these tables that endanger the delivery guarantees. It
+   * runs in the application's transaction, so it must not change or commit anything, or make that
+   * transaction take its read snapshot.
    */
   default List<Finding> check(Connection connection, List<String> tables) throws SQLException {
     return List.of();

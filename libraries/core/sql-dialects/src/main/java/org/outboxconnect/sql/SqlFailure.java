@@ -38,7 +38,10 @@ public enum SqlFailure {
     this.sqlState = sqlState;
   }
 
-  /** The SQLSTATE of the exceptions that this library throws for this kind of failure, on every database. */
+  /**
+   * The SQLSTATE of the exceptions that this library throws for this kind of failure, on every
+   * database.
+   */
   public String sqlState() {
     return sqlState;
   }

@@ -11,8 +11,9 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Creates or upgrades the tables on a database that has an {@link SqlDialect}. If the tables are up to date, it needs only the SELECT privilege. Several instances of an application may call it at once, and a call that fails or is
- * interrupted is resumed by the next.
+ * Creates or upgrades the tables on a database that has an {@link SqlDialect}. If the tables are up
+ * to date, it needs only the SELECT privilege. Several instances of an application may call it at
+ * once, and a call that fails or is interrupted is resumed by the next.
  */
 public final class SqlMigrator {
 

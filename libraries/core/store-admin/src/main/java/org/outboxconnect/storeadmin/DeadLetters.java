@@ -4,7 +4,10 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A selection of dead letters. It never includes dead letters that arrive after the selection was made. */
+/**
+ * A selection of dead letters. It never includes dead letters that arrive after the selection was
+ * made.
+ */
 public interface DeadLetters {
 
   /** Lists up to {@code limit} of the selected dead letters, oldest first. */
@@ -14,7 +17,8 @@ public interface DeadLetters {
   List<Count> counts();
 
   /**
-   * Asks the consumers to redrive the selected dead letters, and the later records with the same keys that wait behind them.
+   * Asks the consumers to redrive the selected dead letters, and the later records with the same
+   * keys that wait behind them.
    */
   void requestRetry();
 

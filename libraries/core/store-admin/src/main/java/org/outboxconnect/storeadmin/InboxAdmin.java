@@ -25,7 +25,10 @@ public interface InboxAdmin extends Installable {
     return false;
   }
 
-  /** The data source for {@code InboxPruner}; empty if the store itself deletes expired inbox entries. */
+  /**
+   * The data source for {@code InboxPruner}; empty if the store itself deletes expired inbox
+   * entries.
+   */
   Optional<DataSource> dataSource();
 
   /**

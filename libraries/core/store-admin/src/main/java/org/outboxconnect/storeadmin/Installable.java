@@ -9,7 +9,8 @@ public interface Installable {
   boolean isInstalled();
 
   /**
-   * Returns the change that creates or upgrades this outbox or inbox; empty if it is current. The change also resumes an installation that was interrupted.
+   * Returns the change that creates or upgrades this outbox or inbox; empty if it is current. The
+   * change also resumes an installation that was interrupted.
    */
   Optional<Change> installation();
 

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 /** Administers one outbox. */
 public interface OutboxAdmin extends Installable {
 
-  /** The outbox's name as the user wrote it. On PostgreSQL, the name is qualified with its schema. */
+  /**
+   * The outbox's name as the user wrote it. On PostgreSQL, the name is qualified with its schema.
+   */
   String name();
 
   /** Reads the outbox's current state. This is fast, however many events are stored. */
@@ -44,7 +46,10 @@ public interface OutboxAdmin extends Installable {
   }
 
   /**
-   * Gives access to the outbox's replays, which send published events again. The default implementation stores no history of replays, and only marks each replayed event. It therefore does not know when a replay first started, so repeating the replay also sends the events that were written since.
+   * Gives access to the outbox's replays, which send published events again. The default
+   * implementation stores no history of replays, and only marks each replayed event. It therefore
+   * does not know when a replay first started, so repeating the replay also sends the events that
+   * were written since.
    */
   default Replays replays() {
     return new RecordedReplays(this, Optional::empty, history -> {});
@@ -71,11 +76,15 @@ public interface OutboxAdmin extends Installable {
   /**
    * The state of an outbox. Ages are by the store's clock.
    *
-   * @param waiting the number of unpublished events, counted up to 100,000. With a CDC relay, or if the login lacks the privilege to count unpublished events, the number includes only the fallback rows and the held events.
+   * @param waiting the number of unpublished events, counted up to 100,000. With a CDC relay, or if
+   *     the login lacks the privilege to count unpublished events, the number includes only the
+   *     fallback rows and the held events.
    * @param oldestAge the age of the oldest unpublished event that is not a replay; zero if there is
    *     none
-   * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind a parked event still count
-   * @param oldestParked the oldest parked event; null if none is parked, or if the login lacks the privilege to read it
+   * @param delay like {@code oldestAge}, but it ignores parked events; the events that wait behind
+   *     a parked event still count
+   * @param oldestParked the oldest parked event; null if none is parked, or if the login lacks the
+   *     privilege to read it
    * @param lastErrorAge the age of the last publish error; null if there has been none
    * @param instances the running relays, each with the number of its buckets
    */

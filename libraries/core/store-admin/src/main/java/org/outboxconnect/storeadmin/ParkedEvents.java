@@ -58,13 +58,14 @@ public interface ParkedEvents {
   void release(List<String> ids);
 
   /**
-   * Discards these events, if they are still parked. If the outbox still stores such an event, the event is marked as published so that the relay does not send it.
+   * Discards these events, if they are still parked. If the outbox still stores such an event, the
+   * event is marked as published so that the relay does not send it.
    */
   void discard(List<String> ids);
 
   /**
-   * Gives access to the parked events together with the other stored events that have yet to be delivered. The result is empty if the
-   * installed schema cannot list them.
+   * Gives access to the parked events together with the other stored events that have yet to be
+   * delivered. The result is empty if the installed schema cannot list them.
    */
   default Optional<PendingEvents> pending() {
     return Optional.empty();

@@ -15,13 +15,14 @@ public interface PendingEvents {
   void forEach(boolean withContent, Consumer<Pending> action);
 
   /**
-   * Discards the selected events, and returns their number. An event that the relay is already sending can still reach Kafka.
+   * Discards the selected events, and returns their number. An event that the relay is already
+   * sending can still reach Kafka.
    */
   long discard(boolean withContent, Predicate<Pending> selected);
 
   /**
-   * Corrects the selected events, lets the relay retry them, and returns their number. Both functions receive the
-   * events with their content.
+   * Corrects the selected events, lets the relay retry them, and returns their number. Both
+   * functions receive the events with their content.
    *
    * @param correction returns the new texts for some of {@link ParkedEvents#COLUMNS}
    * @throws StoreAdminException if the store cannot make this correction and keep the order
@@ -46,7 +47,8 @@ public interface PendingEvents {
    * An event that has yet to be delivered.
    *
    * @param reason why it is parked, or awaits its topic
-   * @param aggregate a key that identifies the event's aggregate; events with the same key are published in order
+   * @param aggregate a key that identifies the event's aggregate; events with the same key are
+   *     published in order
    * @param topic its topic; null unless the relay has recorded it
    * @param content its headers and payload, which may be null unless they were requested
    */

@@ -18,7 +18,9 @@ import org.outboxconnect.contract.internal.Line;
 
 /**
  * Runs replays through {@link OutboxAdmin#replay}, and records their history in one string that the
- * store keeps. The history has a line for each of the last 500 commands, newest first. A command is a request for a replay, and is identified by its label, which is a text that describes the selected events, and by the consumer that the replay is meant for.
+ * store keeps. The history has a line for each of the last 500 commands, newest first. A command is
+ * a request for a replay, and is identified by its label, which is a text that describes the
+ * selected events, and by the consumer that the replay is meant for.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -29,7 +31,8 @@ public final class RecordedReplays implements Replays {
 
   /**
    * One line of the history. Only a running replay keeps its label and selection, which can be
-   * long. The rate, which limits how fast the replay sends events, is optional, because earlier releases ignore it when they read a line, and omit it when they write one.
+   * long. The rate, which limits how fast the replay sends events, is optional, because earlier
+   * releases ignore it when they read a line, and omit it when they write one.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
@@ -99,7 +102,9 @@ public final class RecordedReplays implements Replays {
   /**
    * {@inheritDoc}
    *
-   * <p>The first recorded run of a command gets an ID that is derived from the command, instead of a random ID. Earlier releases derive the same ID, so this run continues a replay that one of those releases started.
+   * <p>The first recorded run of a command gets an ID that is derived from the command, instead of
+   * a random ID. Earlier releases derive the same ID, so this run continues a replay that one of
+   * those releases started.
    */
   @Override
   public Prepared prepare(
@@ -143,7 +148,8 @@ public final class RecordedReplays implements Replays {
   /**
    * {@inheritDoc}
    *
-   * <p>The count of sent events can be too low while the replay runs, because it is saved only once a second, and because another process may send some of the events.
+   * <p>The count of sent events can be too low while the replay runs, because it is saved only once
+   * a second, and because another process may send some of the events.
    */
   @Override
   public Run advance(Run run, int limit) {

@@ -4,7 +4,11 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the value that a store keeps beside a replayed or discarded event. For a replay, which sends a published event again, the value is a JSON object with the headers that {@link #merge} adds to the event's own. For a discarded event, it is {@link #DISCARDED}. */
+/**
+ * Builds the value that a store keeps beside a replayed or discarded event. For a replay, which
+ * sends a published event again, the value is a JSON object with the headers that {@link #merge}
+ * adds to the event's own. For a discarded event, it is {@link #DISCARDED}.
+ */
 public final class ReplayHeaders {
 
   /**
@@ -15,7 +19,9 @@ public final class ReplayHeaders {
   private ReplayHeaders() {}
 
   /**
-   * Refuses a replay if any of its events still wait for the relay because of an earlier replay. An event can store the headers of only one replay, so the relay must send the event before it can be replayed again.
+   * Refuses a replay if any of its events still wait for the relay because of an earlier replay. An
+   * event can store the headers of only one replay, so the relay must send the event before it can
+   * be replayed again.
    */
   public static void requireNoneWaiting(long events) {
     if (events > 0) {

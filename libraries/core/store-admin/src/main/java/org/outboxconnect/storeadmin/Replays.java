@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Manages the replays of one outbox. A replay sends published events again. At most one replay is unfinished at a time. */
+/**
+ * Manages the replays of one outbox. A replay sends published events again. At most one replay is
+ * unfinished at a time.
+ */
 public interface Replays {
 
   /** Returns the unfinished replay, if there is one. */
@@ -18,7 +21,8 @@ public interface Replays {
   /**
    * Prepares a replay of the selected published events that exist now. It changes nothing.
    *
-   * @param label a text that describes the selection; a request with the same label and consumer counts as a repetition of the same command
+   * @param label a text that describes the selection; a request with the same label and consumer
+   *     counts as a repetition of the same command
    * @param again whether to send the events even if this command has sent them
    */
   Prepared prepare(
@@ -29,7 +33,9 @@ public interface Replays {
     return Optional.empty();
   }
 
-  /** Records a replay's {@link #rate}, unless the installed version of the schema cannot store it. */
+  /**
+   * Records a replay's {@link #rate}, unless the installed version of the schema cannot store it.
+   */
   default void recordRate(Run run, int rate) {}
 
   /** Hands the next events to the relay, and returns the new state. */

@@ -55,7 +55,9 @@ public interface StoreAdmin extends AutoCloseable {
   List<Finding> check();
 
   /**
-   * Returns the findings that are too expensive to compute on every periodic check, for example because they need a scan of all stored events. {@code outboxctl doctor} asks for these findings, and {@code outboxctl status} does so after one of its queries has failed.
+   * Returns the findings that are too expensive to compute on every periodic check, for example
+   * because they need a scan of all stored events. {@code outboxctl doctor} asks for these
+   * findings, and {@code outboxctl status} does so after one of its queries has failed.
    */
   default List<Finding> inspect() {
     return List.of();

@@ -3,7 +3,10 @@ package org.outboxconnect.storeadmin;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Creates the {@link StoreAdmin} for one kind of store. {@link java.util.ServiceLoader} finds the providers. */
+/**
+ * Creates the {@link StoreAdmin} for one kind of store. {@link java.util.ServiceLoader} finds the
+ * providers.
+ */
 public interface StoreAdminProvider {
 
   /**

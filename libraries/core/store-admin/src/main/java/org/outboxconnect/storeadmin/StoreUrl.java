@@ -39,7 +39,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
    * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
    * @param user overrides the user in the URL, as {@code password} overrides its password
-   * @throws IllegalArgumentException if the URL is malformed, for example so that a part of the password could be mistaken for the address
+   * @throws IllegalArgumentException if the URL is malformed, for example so that a part of the
+   *     password could be mistaken for the address
    */
   public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
     String url = text.strip();
@@ -56,7 +57,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
       url = inFront.group(1) + inFront.group(4);
     }
     url = withoutLoginParameters(url, login);
-    // Reject a URL that still contains an @ or a password. The sequence :@ is allowed, because Oracle's URLs have it in front of the host.
+    // Reject a URL that still contains an @ or a password. The sequence :@ is allowed, because
+    // Oracle's URLs have it in front of the host.
     if (!SCHEME.matcher(url).matches()
         || url.replaceFirst(":@", ":").contains("@")
         || url.matches("(?is)[^?;]*password=.*")) {
@@ -69,8 +71,9 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the URL lacks: {@code PG*}
-   * variables and the password file for PostgreSQL, and {@link #completedFrom} for other stores.
+   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the
+   * URL lacks: {@code PG*} variables and the password file for PostgreSQL, and {@link
+   * #completedFrom} for other stores.
    */
   public static StoreUrl resolve(
       String text, @Nullable String user, Map<String, String> environment) {
@@ -94,7 +97,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     boolean isQuery = !name.group(1).equals(";");
     int next = url.indexOf(isQuery ? '&' : ';', name.end());
     String value = url.substring(name.end(), next < 0 ? url.length() : next);
-    // Of the drivers that accept such parameters, only MySQL's and PostgreSQL's percent-decode the values, so the values in other JDBC URLs are taken literally.
+    // Of the drivers that accept such parameters, only MySQL's and PostgreSQL's percent-decode the
+    // values, so the values in other JDBC URLs are taken literally.
     boolean isEncoded = url.matches("(?s)jdbc:(mysql|postgresql):.*") || !url.startsWith("jdbc:");
     login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
     return withoutLoginParameters(

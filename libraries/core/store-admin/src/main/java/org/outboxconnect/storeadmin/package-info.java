@@ -1,4 +1,7 @@
-/** What outboxctl, the monitor and the Spring Boot starter need in order to administer a store. This package needs no Kafka client. */
+/**
+ * What outboxctl, the monitor and the Spring Boot starter need in order to administer a store. This
+ * package needs no Kafka client.
+ */
 @NullMarked
 package org.outboxconnect.storeadmin;
 

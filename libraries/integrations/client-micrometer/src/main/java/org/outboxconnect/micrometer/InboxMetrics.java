@@ -33,13 +33,15 @@ import org.outboxconnect.client.consumer.RecordPosition;
  *   <li>{@code outbox.inbox.attempt.failures}, counter: failed attempts on single records
  *   <li>{@code outbox.inbox.dead.letters}, counter, tag {@code reason}: records that were
  *       dead-lettered
- *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were retried because of a database problem
- *   <li>{@code outbox.inbox.payload.store.failures}, counter: failed attempts to fetch a payload from external storage such as S3, which are retried
+ *   <li>{@code outbox.inbox.database.troubles}, counter: transactions that were retried because of
+ *       a database problem
+ *   <li>{@code outbox.inbox.payload.store.failures}, counter: failed attempts to fetch a payload
+ *       from external storage such as S3, which are retried
  *   <li>{@code outbox.inbox.partitions}, gauge: partitions that are assigned to this instance
  *   <li>{@code outbox.inbox.handler.running}, gauge: seconds that the current call of the handler
  *       has run; needs {@link #observe}
- *   <li>{@code outbox.inbox.partitions.waiting}, gauge: partitions that wait because a service that the handler needs is down;
- *       needs {@link #observe}
+ *   <li>{@code outbox.inbox.partitions.waiting}, gauge: partitions that wait because a service that
+ *       the handler needs is down; needs {@link #observe}
  *   <li>{@code outbox.inbox.partitions.lost}, counter: partitions that were revoked, and may have
  *       been given to other instances, before this instance found out
  * </ul>

@@ -30,7 +30,9 @@ final class Download extends InputStream {
       received += count;
       return count;
     }
-    // Check the length, because not every HTTP client reports a lost connection. Without this check, the caller would take a truncated download for an object whose content has been altered.
+    // Check the length, because not every HTTP client reports a lost connection. Without this
+    // check, the caller would take a truncated download for an object whose content has been
+    // altered.
     Long expected = response.response().contentLength();
     if (expected != null && received < expected) {
       throw new EOFException(

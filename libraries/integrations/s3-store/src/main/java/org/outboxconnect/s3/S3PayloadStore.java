@@ -29,7 +29,8 @@ public final class S3PayloadStore implements PayloadStore {
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,128}");
   private static final Pattern BUCKET = Pattern.compile("[\\w.-]{3,255}");
   private static final Pattern FOLDER = Pattern.compile("(?!\\.\\.?$)[\\w.=-]+");
-  private static final int MAX_PREFIX_LENGTH = 800; // S3 limits a key, which is the prefix plus the name, to 1,024 bytes
+  private static final int MAX_PREFIX_LENGTH =
+      800; // S3 limits a key, which is the prefix plus the name, to 1,024 bytes
 
   private final S3Client s3;
   private final String bucket;
@@ -78,8 +79,11 @@ public final class S3PayloadStore implements PayloadStore {
     try {
       s3.putObject(
           request -> request.bucket(bucket).key(prefix + name),
-          RequestBody.fromContentProvider( // used instead of fromBytes, which would copy the payload
-              () -> new ByteArrayInputStream(payload), payload.length, "application/octet-stream"));
+          RequestBody
+              .fromContentProvider( // used instead of fromBytes, which would copy the payload
+                  () -> new ByteArrayInputStream(payload),
+                  payload.length,
+                  "application/octet-stream"));
       return base() + name;
     } catch (SdkException e) {
       throw failed("write to", e);

@@ -7,8 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a class as an event that goes through the outbox. One of its members must be annotated with {@link AggregateId}. Publish the event with {@link Outbox}, with Spring's {@code ApplicationEventPublisher}, or
- * as a domain event of Spring Data.
+ * Marks a class as an event that goes through the outbox. One of its members must be annotated with
+ * {@link AggregateId}. Publish the event with {@link Outbox}, with Spring's {@code
+ * ApplicationEventPublisher}, or as a domain event of Spring Data.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -25,8 +26,9 @@ public @interface AggregateEvent {
   String topic() default "";
 
   /**
-   * The event type, by which listeners select the events that they handle. The default is the simple class name. Subclasses
-   * inherit an explicit type, so omit this attribute on an interface or base class whose subtypes are different events.
+   * The event type, by which listeners select the events that they handle. The default is the
+   * simple class name. Subclasses inherit an explicit type, so omit this attribute on an interface
+   * or base class whose subtypes are different events.
    */
   String type() default "";
 

@@ -8,7 +8,9 @@ import java.lang.annotation.Target;
 
 /**
  * Marks the record component, field or getter of an {@link AggregateEvent} that identifies its
- * aggregate. The {@code toString()} of the member's value is the key of the Kafka record, and events with the same key stay in order. If the value is a Java record with one component, the key is that component.
+ * aggregate. The {@code toString()} of the member's value is the key of the Kafka record, and
+ * events with the same key stay in order. If the value is a Java record with one component, the key
+ * is that component.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

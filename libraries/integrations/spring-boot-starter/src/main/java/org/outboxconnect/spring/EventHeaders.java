@@ -12,7 +12,8 @@ public interface EventHeaders {
 
   /**
    * Returns the headers to add. It is called on the publishing thread; with {@link ReactiveOutbox}
-   * that can be any thread. If the event already has a header of the same name, the event's value is kept.
+   * that can be any thread. If the event already has a header of the same name, the event's value
+   * is kept.
    */
   Map<String, String> of(OutboxEvent event);
 }

@@ -11,9 +11,10 @@ import java.lang.annotation.Target;
  * record once. The record's identity is written to the inbox in the method's transaction, and the
  * method is not called for a duplicate. A batch listener gets its lists without the duplicates.
  *
- * <p>The annotation does not change the listener container, its error handler or its retry topics. Any exception rolls
- * the transaction back, and so does {@code nack}. An acknowledgment takes effect after the commit.
- * In a manual ack mode, a record counts as applied only once it is acknowledged.
+ * <p>The annotation does not change the listener container, its error handler or its retry topics.
+ * Any exception rolls the transaction back, and so does {@code nack}. An acknowledgment takes
+ * effect after the commit. In a manual ack mode, a record counts as applied only once it is
+ * acknowledged.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -21,19 +22,25 @@ import java.lang.annotation.Target;
 public @interface Idempotent {
   /**
    * A SpEL expression over the method's parameters, such as {@code #payment.id}, that identifies a
-   * record within its topic. In a batch listener, the expression is evaluated for each record, and the name of a list parameter refers to that record's element of the list.
+   * record within its topic. In a batch listener, the expression is evaluated for each record, and
+   * the name of a list parameter refers to that record's element of the list.
    *
-   * <p>By default, the identity is the header {@code eventId}. If the record lacks that header, the identity is the record's original position in Kafka and its timestamp.
+   * <p>By default, the identity is the header {@code eventId}. If the record lacks that header, the
+   * identity is the record's original position in Kafka and its timestamp.
    */
   String id() default "";
 
   /**
-   * The consumer's name in the inbox, which can contain property placeholders. The default is the listener's group. If you change the name, records that were already applied are no longer recognized as duplicates.
+   * The consumer's name in the inbox, which can contain property placeholders. The default is the
+   * listener's group. If you change the name, records that were already applied are no longer
+   * recognized as duplicates.
    */
   String consumer() default "";
 
   /**
-   * Whether {@code outbox.strict} applies to this method. That property makes the application fail to start if the listener has settings that can cause a record to be skipped before it has been processed. If this attribute is false, such settings are only logged.
+   * Whether {@code outbox.strict} applies to this method. That property makes the application fail
+   * to start if the listener has settings that can cause a record to be skipped before it has been
+   * processed. If this attribute is false, such settings are only logged.
    */
   boolean strict() default true;
 }

@@ -6,7 +6,9 @@ import org.outboxconnect.client.consumer.RedriveResult;
 public interface InboxDeadLetters {
 
   /**
-   * Applies a consumer's dead letters on this thread, each in its own transaction. Dead letters with the same key are applied in their original order. An event that fails again remains a dead letter. The consumer may run meanwhile.
+   * Applies a consumer's dead letters on this thread, each in its own transaction. Dead letters
+   * with the same key are applied in their original order. An event that fails again remains a dead
+   * letter. The consumer may run meanwhile.
    *
    * @param consumer the name in {@link InboxEventListener#consumer}, or the group of a {@code
    *     KafkaListener}

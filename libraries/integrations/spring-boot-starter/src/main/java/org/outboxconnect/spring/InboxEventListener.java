@@ -11,7 +11,8 @@ import org.outboxconnect.client.consumer.InboxMessage;
 /**
  * Applies each event from Kafka once. The method runs in a Spring transaction that also records the
  * event in the inbox. If it throws, the transaction rolls back and the event is retried, then
- * dead-lettered. If the method has failed to connect to another service, the event is not dead-lettered. Instead, the event's partition waits until the service is available.
+ * dead-lettered. If the method has failed to connect to another service, the event is not
+ * dead-lettered. Instead, the event's partition waits until the service is available.
  *
  * <p>{@code @Transactional("name")} selects another transaction manager. The inbox row is then
  * written to that manager's database.
@@ -19,8 +20,8 @@ import org.outboxconnect.client.consumer.InboxMessage;
  * <p>The method returns {@code void} and takes, in any order: the event, which the application's
  * JSON mapper reads from the payload; a {@link UUID} marked {@link EventId}; and an {@link
  * InboxMessage}. It needs the event or the message. An event parameter of type {@code byte[]} gets
- * the exact payload. An event parameter whose type is an interface or base class gets the events of its subtypes. Only a method
- * without an event parameter is called for a tombstone.
+ * the exact payload. An event parameter whose type is an interface or base class gets the events of
+ * its subtypes. Only a method without an event parameter is called for a tombstone.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -28,7 +29,9 @@ import org.outboxconnect.client.consumer.InboxMessage;
 public @interface InboxEventListener {
 
   /**
-   * The consumer's name in the inbox, which is also its Kafka group. Methods that give the same consumer name share one consumer. Changing the name makes every event look new. May contain placeholders.
+   * The consumer's name in the inbox, which is also its Kafka group. Methods that give the same
+   * consumer name share one consumer. Changing the name makes every event look new. May contain
+   * placeholders.
    */
   String consumer();
 
@@ -52,8 +55,11 @@ public @interface InboxEventListener {
   String deserializer() default "";
 
   /**
-   * Exceptions that count as a failed attempt, after which the event is retried. In this attribute, {@link #waitOn} and {@link #deadLetterOn}, a listed class matches the thrown exception or any of its causes. The outermost exception that matches decides. If several listed classes match that exception, the most specific class decides. Without a
-   * match, the {@code FailurePolicy} bean or the standard policy decides.
+   * Exceptions that count as a failed attempt, after which the event is retried. In this attribute,
+   * {@link #waitOn} and {@link #deadLetterOn}, a listed class matches the thrown exception or any
+   * of its causes. The outermost exception that matches decides. If several listed classes match
+   * that exception, the most specific class decides. Without a match, the {@code FailurePolicy}
+   * bean or the standard policy decides.
    */
   Class<? extends Throwable>[] retryOn() default {};
 

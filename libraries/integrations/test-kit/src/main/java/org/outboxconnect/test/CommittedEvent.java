@@ -21,8 +21,11 @@ import org.outboxconnect.sql.internal.Sql;
 /**
  * An event whose transaction has committed.
  *
- * @param value the value of the Kafka record; null for a tombstone. A JSON payload has the form in which PostgreSQL prints a jsonb value
- * @param headers the event's own headers, including its trace context. For a record of {@code OutboxProducer}, in which a header name can repeat, the map has the last value of each header, as text
+ * @param value the value of the Kafka record; null for a tombstone. A JSON payload has the form in
+ *     which PostgreSQL prints a jsonb value
+ * @param headers the event's own headers, including its trace context. For a record of {@code
+ *     OutboxProducer}, in which a header name can repeat, the map has the last value of each
+ *     header, as text
  * @param topic the explicit topic; null if the aggregate type determines it
  * @param key the key of the Kafka record
  */
@@ -146,7 +149,8 @@ public record CommittedEvent(
   }
 
   /**
-   * The message that a consumer reads from the event's topic. That is the explicit topic if the event has one, and {@code <aggregateType>.events} if it has none.
+   * The message that a consumer reads from the event's topic. That is the explicit topic if the
+   * event has one, and {@code <aggregateType>.events} if it has none.
    */
   public InboxMessage toMessage() {
     return toMessage(topic == null ? aggregateType + ".events" : topic);
@@ -156,7 +160,9 @@ public record CommittedEvent(
   public InboxMessage toMessage(String topic) {
     Map<String, String> all = new HashMap<>(headers);
     all.put("eventId", id.toString());
-    if (!aggregateType.startsWith(Envelope.TYPE_PREFIX)) { // This prefix marks a record of OutboxProducer, to which the relay adds only the header eventId.
+    if (!aggregateType.startsWith(
+        Envelope.TYPE_PREFIX)) { // This prefix marks a record of OutboxProducer, to which the relay
+      // adds only the header eventId.
       all.put("id", id.toString());
       all.put("eventType", eventType);
     }

@@ -21,10 +21,11 @@ import org.outboxconnect.sql.internal.Table;
  * needs no Kafka and no relay, and does not interfere with a relay that is running. Thread-safe.
  *
  * <p>The first recorder adds the trigger {@code outbox_test_notify} to the outbox table, which
- * needs the privileges of the table's owner. If a relay has enabled logical decoding messages, the recorder
- * reads a temporary replication slot instead, which also needs {@code REPLICATION}, and {@code
- * CREATE} on the database for a publication. The slot and the publication are dropped on close. The recorder also makes the outbox
- * accept binary payloads and tombstones without a connector. Use it on test databases only.
+ * needs the privileges of the table's owner. If a relay has enabled logical decoding messages, the
+ * recorder reads a temporary replication slot instead, which also needs {@code REPLICATION}, and
+ * {@code CREATE} on the database for a publication. The slot and the publication are dropped on
+ * close. The recorder also makes the outbox accept binary payloads and tombstones without a
+ * connector. Use it on test databases only.
  *
  * <p>On other databases than PostgreSQL it only reads the table, and concurrent transactions appear
  * in the order of their inserts.

@@ -8,10 +8,12 @@ import org.outboxconnect.client.internal.TestResets;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
 /**
- * Describes an outbox as it is found in PostgreSQL's system catalog. {@link OutboxRecorder} uses this description to record the events that a test commits.
+ * Describes an outbox as it is found in PostgreSQL's system catalog. {@link OutboxRecorder} uses
+ * this description to record the events that a test commits.
  *
  * @param name the table's name, schema-qualified and quoted for SQL
- * @param triggerFunction the name of the trigger function that notifies the recorder of inserted rows, also schema-qualified and quoted
+ * @param triggerFunction the name of the trigger function that notifies the recorder of inserted
+ *     rows, also schema-qualified and quoted
  * @param messagePrefix the prefix of this outbox's logical decoding messages
  * @param emitsMessages whether {@code WAL_MESSAGE} events can bypass the table
  */
@@ -46,12 +48,14 @@ record OutboxTable(
       """;
 
   /**
-   * Matches the schema or the table in a qualified name, with or without double quotes. An unquoted part is not folded to lower case, because {@code OutboxWriter} also keeps its case.
+   * Matches the schema or the table in a qualified name, with or without double quotes. An unquoted
+   * part is not folded to lower case, because {@code OutboxWriter} also keeps its case.
    */
   private static final Pattern PART = Pattern.compile("\"((?:[^\"]|\"\")*)\"|([^\".]+)");
 
   /**
-   * Finds an outbox by name, or fails. If the name is the default, {@code outbox}, and the search path has no such outbox, this method also looks in the schema {@code outbox_connect}.
+   * Finds an outbox by name, or fails. If the name is the default, {@code outbox}, and the search
+   * path has no such outbox, this method also looks in the schema {@code outbox_connect}.
    */
   static OutboxTable find(Session session, String table) throws SQLException {
     List<OutboxTable> found = read(session, table);
@@ -82,7 +86,9 @@ record OutboxTable(
   }
 
   /**
-   * Makes the outbox accept binary payloads and any explicit topic, which is a topic that the event itself names. It does nothing if the current role lacks the privilege, and it does not override what a relay has declared for the outbox.
+   * Makes the outbox accept binary payloads and any explicit topic, which is a topic that the event
+   * itself names. It does nothing if the current role lacks the privilege, and it does not override
+   * what a relay has declared for the outbox.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

@@ -13,7 +13,10 @@ import org.outboxconnect.client.OutboxWriter;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.test.internal.StoredEvents;
 
-/** Runs SQL for an {@link OutboxRecorder} on the recorder's own connection, which is in auto-commit mode. */
+/**
+ * Runs SQL for an {@link OutboxRecorder} on the recorder's own connection, which is in auto-commit
+ * mode.
+ */
 record Session(Connection connection) {
 
   private static final String EVENT =
@@ -39,7 +42,10 @@ record Session(Connection connection) {
     }
   }
 
-  /** Runs statements like {@link #execute(String)}, but fails if another transaction blocks them for {@code lockTimeout}. */
+  /**
+   * Runs statements like {@link #execute(String)}, but fails if another transaction blocks them for
+   * {@code lockTimeout}.
+   */
   void execute(String sql, Duration lockTimeout) throws SQLException {
     execute("SET LOCAL lock_timeout = %d; %s".formatted(lockTimeout.toMillis(), sql));
   }

@@ -22,7 +22,8 @@ final class SlotFeed implements EventFeed {
   private final String name = "outbox_test_" + UUID.randomUUID().toString().replace("-", "");
 
   /**
-   * The column names by table OID. For a partitioned outbox, the slot also sends the columns of each partition, but the inserted rows use the columns of the parent table.
+   * The column names by table OID. For a partitioned outbox, the slot also sends the columns of
+   * each partition, but the inserted rows use the columns of the parent table.
    */
   private final Map<Integer, List<String>> columns = new HashMap<>();
 
@@ -45,7 +46,8 @@ final class SlotFeed implements EventFeed {
 
   @Override
   public List<CommittedEvent> read() throws SQLException {
-    // The slot decodes only WAL that has been flushed. Commit a dummy write synchronously, which also flushes the WAL of all earlier asynchronous commits.
+    // The slot decodes only WAL that has been flushed. Commit a dummy write synchronously, which
+    // also flushes the WAL of all earlier asynchronous commits.
     session.execute(
         "SET LOCAL synchronous_commit = local; COMMENT ON PUBLICATION %s IS 'OutboxRecorder'"
             .formatted(name));
@@ -133,7 +135,9 @@ final class SlotFeed implements EventFeed {
   }
 
   /**
-   * Returns every open transaction that has written anything in the database. Looking only for locks on the outbox table would miss a transaction that has written a logical decoding message, which takes no table lock.
+   * Returns every open transaction that has written anything in the database. Looking only for
+   * locks on the outbox table would miss a transaction that has written a logical decoding message,
+   * which takes no table lock.
    */
   @Override
   public List<String> openTransactions() throws SQLException {

@@ -55,7 +55,8 @@ final class TableFeed implements EventFeed {
   }
 
   /**
-   * Returns the IDs of uncommitted events, in place of the IDs of their transactions. On SQLite the list is always empty, because SQLite does not show uncommitted rows.
+   * Returns the IDs of uncommitted events, in place of the IDs of their transactions. On SQLite the
+   * list is always empty, because SQLite does not show uncommitted rows.
    */
   @Override
   public List<String> openTransactions() throws SQLException {
@@ -73,7 +74,8 @@ final class TableFeed implements EventFeed {
   }
 
   /**
-   * Parses headers as the relay sends them: a value other than a string becomes its JSON text, and a member whose value is null is left out.
+   * Parses headers as the relay sends them: a value other than a string becomes its JSON text, and
+   * a member whose value is null is left out.
    */
   private static Map<String, String> headers(String json) {
     Map<String, String> headers = new HashMap<>();

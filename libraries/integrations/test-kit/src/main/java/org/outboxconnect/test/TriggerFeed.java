@@ -14,11 +14,13 @@ import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
 /**
- * Receives the rows that are inserted into the outbox, from a trigger that sends them with {@code NOTIFY}. PostgreSQL delivers notifications in commit order and
- * discards them on rollback, at any {@code wal_level}.
+ * Receives the rows that are inserted into the outbox, from a trigger that sends them with {@code
+ * NOTIFY}. PostgreSQL delivers notifications in commit order and discards them on rollback, at any
+ * {@code wal_level}.
  *
  * <p>The trigger stays after {@link #close()}: dropping it would wait for the test's own open
- * transaction, and any other {@link OutboxRecorder} of the same outbox would stop receiving events. The trigger stores nothing.
+ * transaction, and any other {@link OutboxRecorder} of the same outbox would stop receiving events.
+ * The trigger stores nothing.
  */
 final class TriggerFeed implements EventFeed {
 
@@ -27,7 +29,9 @@ final class TriggerFeed implements EventFeed {
   private final String channel;
 
   /**
-   * The parts of an event's JSON that have been received so far. The trigger splits a long event into several notifications. The parts are kept between reads, because the remaining notifications of a concurrent commit may still be arriving.
+   * The parts of an event's JSON that have been received so far. The trigger splits a long event
+   * into several notifications. The parts are kept between reads, because the remaining
+   * notifications of a concurrent commit may still be arriving.
    */
   private final StringBuilder json = new StringBuilder();
 
@@ -68,7 +72,8 @@ final class TriggerFeed implements EventFeed {
                   + " events may be missing. [Hint: start the recorder after the relay]")
               .formatted(table.name()));
     }
-    // Send an empty notification to make sure that those of all earlier commits have arrived. It is queued behind them, and this session receives it at once.
+    // Send an empty notification to make sure that those of all earlier commits have arrived. It is
+    // queued behind them, and this session receives it at once.
     session.execute("NOTIFY " + channel);
     List<CommittedEvent> events = new ArrayList<>();
     for (String notification : received()) {

@@ -1,4 +1,6 @@
-/** Supports tests of services that write or handle events. Such tests need PostgreSQL, but no Kafka. */
+/**
+ * Supports tests of services that write or handle events. Such tests need PostgreSQL, but no Kafka.
+ */
 @NullMarked
 package org.outboxconnect.test;
 

@@ -3,12 +3,14 @@ package org.outboxconnect.relay.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unpublished event as it is stored. Any part may be missing, because the relay validates the row only after the store has returned it.
+ * An unpublished event as it is stored. Any part may be missing, because the relay validates the
+ * row only after the store has returned it.
  *
  * @param payload JSON text, which is published unchanged unless the headers name another format
  * @param headers a JSON object
  * @param createdAt ISO-8601 with an offset; needed only if {@link StoreSettings#readsCreatedAt}
- * @param invalidField the name of a field that the store cannot read, in which case the relay parks the event; null if all fields are readable
+ * @param invalidField the name of a field that the store cannot read, in which case the relay parks
+ *     the event; null if all fields are readable
  */
 public record EventRow(
     Event event,

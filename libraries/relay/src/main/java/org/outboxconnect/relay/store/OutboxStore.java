@@ -2,7 +2,10 @@ package org.outboxconnect.relay.store;
 
 import java.util.Optional;
 
-/** Gives the polling relay access to one outbox. Implementations must be thread-safe, and {@code toString} must name the outbox without revealing secrets. */
+/**
+ * Gives the polling relay access to one outbox. Implementations must be thread-safe, and {@code
+ * toString} must name the outbox without revealing secrets.
+ */
 public interface OutboxStore extends AutoCloseable {
 
   /** Checks the outbox, registers the relay, and opens a session that owns no bucket yet. */
@@ -15,8 +18,9 @@ public interface OutboxStore extends AutoCloseable {
   void writeErrors();
 
   /**
-   * Stores a message that the other processes of the same connector can read with {@link #lastPost}. It replaces the previous message. A Connect task
-   * asks its connector for a restart in this way. By default, the message is dropped.
+   * Stores a message that the other processes of the same connector can read with {@link
+   * #lastPost}. It replaces the previous message. A Connect task asks its connector for a restart
+   * in this way. By default, the message is dropped.
    */
   default void post(String message) throws StoreException {}
 

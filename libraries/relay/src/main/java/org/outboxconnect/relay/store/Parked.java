@@ -4,7 +4,8 @@ package org.outboxconnect.relay.store;
  * An event that the relay could not publish.
  *
  * @param attempts how often it has been sent
- * @param reason why the event could not be published, as it was stored; empty if the store does not return the reason
+ * @param reason why the event could not be published, as it was stored; empty if the store does not
+ *     return the reason
  */
 public record Parked(Event event, int attempts, State state, String reason) {
   /** Creates an entry with an empty reason. */

@@ -8,11 +8,15 @@ import java.util.List;
  *
  * @param table the name of the outbox, exactly as it is configured
  * @param sessionTimeout how long a frozen relay keeps its buckets
- * @param listens whether the relay waits for the store's notifications of commits, with {@link StoreSession#awaitCommit}
+ * @param listens whether the relay waits for the store's notifications of commits, with {@link
+ *     StoreSession#awaitCommit}
  * @param readsCreatedAt whether rows must include their creation time
- * @param maxBatchBytes the size limit of one read, which ends with the event that brings the total to this size
- * @param maxEventBytes the size limit of one event. A larger event cannot be sent, so a read returns {@link EventRow#tooLarge} instead of loading it.
- * @param explicitTopics the topics that an event may name as its destination, for a store that shows this list to writers
+ * @param maxBatchBytes the size limit of one read, which ends with the event that brings the total
+ *     to this size
+ * @param maxEventBytes the size limit of one event. A larger event cannot be sent, so a read
+ *     returns {@link EventRow#tooLarge} instead of loading it.
+ * @param explicitTopics the topics that an event may name as its destination, for a store that
+ *     shows this list to writers
  */
 public record StoreSettings(
     String table,

@@ -35,7 +35,8 @@ public final class DynamoDbInbox {
   /**
    * Creates the inbox of one consumer, in a table such as {@code shop.inbox}.
    *
-   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can redeliver the event
+   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can
+   *     redeliver the event
    */
   public static DynamoDbInbox of(String table, String consumer, Duration retention) {
     return new DynamoDbInbox(table, consumer, retention);
@@ -46,7 +47,9 @@ public final class DynamoDbInbox {
    *
    * @param send runs the request: {@code client::transactWriteItems}, or {@link
    *     DynamoDbOutbox#write} to publish events too
-   * @throws TransactionCanceledException if the transaction is cancelled for any cause other than a duplicate, such as a failed condition of the handler. The exception lists the cancellation reasons of the handler's actions first.
+   * @throws TransactionCanceledException if the transaction is cancelled for any cause other than a
+   *     duplicate, such as a failed condition of the handler. The exception lists the cancellation
+   *     reasons of the handler's actions first.
    */
   public InboxOutcome apply(
       UUID id, TransactWriteItemsRequest request, Consumer<TransactWriteItemsRequest> send) {
@@ -64,7 +67,8 @@ public final class DynamoDbInbox {
       send.accept(request.toBuilder().transactItems(actions).build());
       return InboxOutcome.FIRST_TIME;
     } catch (TransactionCanceledException e) {
-      // Look only at the inbox's own action to recognize a duplicate. The handler's conditions may fail too in that case, because the first delivery has already changed the handler's items.
+      // Look only at the inbox's own action to recognize a duplicate. The handler's conditions may
+      // fail too in that case, because the first delivery has already changed the handler's items.
       if (e.cancellationReasons().size() > own
           && Attributes.CONDITION_FAILED.equals(e.cancellationReasons().get(own).code())) {
         return InboxOutcome.DUPLICATE;

@@ -34,9 +34,12 @@ import software.amazon.awssdk.services.dynamodb.model.TransactWriteItemsResponse
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
 /**
- * Adds events to the caller's {@code TransactWriteItems} request. The events are published if, and only if, that transaction succeeds. Thread-safe.
+ * Adds events to the caller's {@code TransactWriteItems} request. The events are published if, and
+ * only if, that transaction succeeds. Thread-safe.
  *
- * <p>It adds one action for each event, and one for the counter of each aggregate. The <i>counter</i> is an item that holds the aggregate's highest sequence number. If two concurrent transactions append to the same aggregate, one of them is cancelled.
+ * <p>It adds one action for each event, and one for the counter of each aggregate. The
+ * <i>counter</i> is an item that holds the aggregate's highest sequence number. If two concurrent
+ * transactions append to the same aggregate, one of them is cancelled.
  */
 public final class DynamoDbOutbox {
 
@@ -83,8 +86,11 @@ public final class DynamoDbOutbox {
    * Runs the caller's transaction with these events. If another writer of one of their aggregates
    * was faster, or the transaction was throttled, it tries again up to 11 times.
    *
-   * @param request the caller's transaction. It must not have a client request token, because each attempt writes different items.
-   * @throws TransactionCanceledException if the transaction is cancelled for any other cause, or the last attempt fails. The exception lists the cancellation reasons of the caller's actions first.
+   * @param request the caller's transaction. It must not have a client request token, because each
+   *     attempt writes different items.
+   * @throws TransactionCanceledException if the transaction is cancelled for any other cause, or
+   *     the last attempt fails. The exception lists the cancellation reasons of the caller's
+   *     actions first.
    */
   public TransactWriteItemsResponse write(
       TransactWriteItemsRequest request, List<OutboxEvent> events) {
@@ -121,7 +127,8 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Whether only concurrent writers or throttling cancelled a request from {@link #append}. If so, call {@link #append} again with the original request, and send the result.
+   * Whether only concurrent writers or throttling cancelled a request from {@link #append}. If so,
+   * call {@link #append} again with the original request, and send the result.
    */
   public boolean isConflict(TransactWriteItemsRequest sent, TransactionCanceledException failure) {
     List<CancellationReason> reasons = failure.cancellationReasons();
@@ -149,7 +156,9 @@ public final class DynamoDbOutbox {
 
   /**
    * Records the aggregates whose counter is behind their stored events: the put of an event was
-   * refused, but that of the counter was not. This can happen after a restore, because a backup can hold an event without the change of its counter. A faster concurrent writer cannot be the cause, because it would have changed the counter too, and both puts would have been refused.
+   * refused, but that of the counter was not. This can happen after a restore, because a backup can
+   * hold an event without the change of its counter. A faster concurrent writer cannot be the
+   * cause, because it would have changed the counter too, and both puts would have been refused.
    */
   private void noteCountersBehind(TransactWriteItemsRequest sent, List<Integer> refused) {
     refused.stream()
@@ -170,7 +179,9 @@ public final class DynamoDbOutbox {
 
   /**
    * Queries the highest sequence number that is stored for an aggregate. Without the privilege to
-   * query, it returns {@code known}, which is the highest number that the previous attempt found to be taken. Each attempt then skips at least the numbers with which the previous attempt collided.
+   * query, it returns {@code known}, which is the highest number that the previous attempt found to
+   * be taken. Each attempt then skips at least the numbers with which the previous attempt
+   * collided.
    */
   private long highestStored(String aggregate, long known) {
     try {
@@ -230,8 +241,9 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Reserves sequence numbers by adding an action that advances the aggregate's counter. If an earlier call of {@link #append} has already added such an action to the request, that action is changed instead.
-   * Returns the last number that was in use before.
+   * Reserves sequence numbers by adding an action that advances the aggregate's counter. If an
+   * earlier call of {@link #append} has already added such an action to the request, that action is
+   * changed instead. Returns the last number that was in use before.
    */
   private long reserve(List<TransactWriteItem> actions, String aggregate, int count) {
     if (aggregate.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES) {

@@ -40,14 +40,17 @@ public final class FirestoreInbox {
   /**
    * Creates the inbox of one consumer.
    *
-   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can redeliver the event
+   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can
+   *     redeliver the event
    */
   public static FirestoreInbox of(Firestore firestore, String consumer, Duration retention) {
     return new FirestoreInbox(firestore, consumer, retention);
   }
 
   /**
-   * Runs the handler unless the event has been applied before. Firestore allows no read after a write in a transaction. This method reads the inbox before the handler runs and writes to it afterwards, so the handler can read, append events and write.
+   * Runs the handler unless the event has been applied before. Firestore allows no read after a
+   * write in a transaction. This method reads the inbox before the handler runs and writes to it
+   * afterwards, so the handler can read, append events and write.
    *
    * @throws IllegalStateException if the transaction has already written, or the inbox is not
    *     installed

@@ -29,8 +29,8 @@ import org.outboxconnect.firestore.internal.FirestoreCollections;
  * Appends events inside the caller's {@code runTransaction}: they are published if, and only if, it
  * commits. Thread-safe.
  *
- * <p>Firestore allows no read after a write, and appending both reads and writes. So append all events of a transaction in one call, <b>after
- * your reads and before your writes</b>.
+ * <p>Firestore allows no read after a write, and appending both reads and writes. So append all
+ * events of a transaction in one call, <b>after your reads and before your writes</b>.
  */
 public final class FirestoreOutbox {
 
@@ -83,8 +83,9 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Appends events in the order of the list. It blocks while it reads their aggregates' counters, which are the documents that hold each aggregate's highest sequence number.
-   * Let its exceptions propagate, so that Firestore retries after a conflict.
+   * Appends events in the order of the list. It blocks while it reads their aggregates' counters,
+   * which are the documents that hold each aggregate's highest sequence number. Let its exceptions
+   * propagate, so that Firestore retries after a conflict.
    *
    * @throws IllegalStateException if the transaction has already written, or the outbox is not
    *     installed
@@ -126,7 +127,8 @@ public final class FirestoreOutbox {
       for (OutboxWriter.Row row : rows) {
         Map<String, Object> fields = StoredForm.fieldsOf(row, ++sequence);
         fields.put(StoredForm.CREATED_AT, FieldValue.serverTimestamp());
-        // If the event ID already exists as a key without a hash, use that key again, so that the commit fails as it does for any duplicate ID.
+        // If the event ID already exists as a key without a hash, use that key again, so that the
+        // commit fails as it does for any duplicate ID.
         String key =
             setting.exists() && !taken.contains(row.id()) ? EventKeys.of(row.id()) : row.id();
         transaction.create(events.document(key), fields);
@@ -136,7 +138,9 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * Returns the document that switches writers to hashed keys (see {@link EventKeys}), which is cached for a minute. It is read outside the transaction, because a read inside the transaction would lock it.
+   * Returns the document that switches writers to hashed keys (see {@link EventKeys}), which is
+   * cached for a minute. It is read outside the transaction, because a read inside the transaction
+   * would lock it.
    */
   private DocumentSnapshot keySetting() {
     DocumentSnapshot known = keys;
@@ -149,7 +153,8 @@ public final class FirestoreOutbox {
   }
 
   /**
-   * The counter document of an aggregate. Its ID is a hash, because a document's ID is limited in length and cannot contain a slash.
+   * The counter document of an aggregate. Its ID is a hash, because a document's ID is limited in
+   * length and cannot contain a slash.
    */
   private DocumentReference counterOf(String aggregate) {
     return counters.document(Hex.sha256(aggregate.getBytes(StandardCharsets.UTF_8)));

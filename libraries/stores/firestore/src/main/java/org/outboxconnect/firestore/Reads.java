@@ -29,7 +29,10 @@ final class Reads {
   List<DocumentSnapshot> of(Transaction transaction, List<DocumentReference> documents) {
     long now = System.nanoTime();
     if (now - installedUntilNanos >= 0) {
-      if (!Calls.await(marker.get()).exists()) { // The marker document shows that the outbox or inbox is installed. It is read outside the transaction, because a read inside the transaction would lock it.
+      if (!Calls.await(marker.get())
+          .exists()) { // The marker document shows that the outbox or inbox is installed. It is
+        // read outside the transaction, because a read inside the transaction would
+        // lock it.
         throw new IllegalStateException(
             "Cannot write to %s: it is not installed. [Hint: check the name, or run outboxctl install, with --inbox for an inbox]"
                 .formatted(what));

@@ -46,7 +46,8 @@ public final class MongoInbox {
   /**
    * Creates the inbox of one consumer, without connecting.
    *
-   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can redeliver the event
+   * @param retention how long an event's ID is kept; it must exceed the time for which Kafka can
+   *     redeliver the event
    */
   public static MongoInbox of(
       MongoClient client, String database, String consumer, Duration retention) {
@@ -65,8 +66,8 @@ public final class MongoInbox {
   /**
    * Records an event's ID. A duplicate leaves the transaction usable.
    *
-   * @throws IllegalStateException if the session has no active transaction, its write concern
-   *     would allow a failover to undo the commit, or the inbox is not installed
+   * @throws IllegalStateException if the session has no active transaction, its write concern would
+   *     allow a failover to undo the commit, or the inbox is not installed
    */
   public InboxOutcome record(ClientSession session, UUID id) {
     return recordAll(session, List.of(requireNonNull(id, "id"))).get(0);

@@ -31,8 +31,9 @@ import org.outboxconnect.mongodb.internal.MongoStore;
  * Appends events inside the caller's MongoDB transaction: they are published if, and only if, it
  * commits. Thread-safe.
  *
- * <p>Each aggregate has a counter document, which numbers its events. Two concurrent transactions that append to the same aggregate conflict on that document, and
- * {@link ClientSession#withTransaction} runs one of them again.
+ * <p>Each aggregate has a counter document, which numbers its events. Two concurrent transactions
+ * that append to the same aggregate conflict on that document, and {@link
+ * ClientSession#withTransaction} runs one of them again.
  */
 public final class MongoOutbox {
 
@@ -89,9 +90,12 @@ public final class MongoOutbox {
 
   /**
    * Stores how long published events are kept. Within a minute, relays apply it to the events that
-   * they publish, unless {@code retentionDays} in their URL is longer. To change the stored value, the caller needs the same privileges as a relay on the outbox's state collection, such as {@code outbox_state}.
+   * they publish, unless {@code retentionDays} in their URL is longer. To change the stored value,
+   * the caller needs the same privileges as a relay on the outbox's state collection, such as
+   * {@code outbox_state}.
    *
-   * @param retention how long to keep published events; null leaves the choice to the relays, whose default is seven days
+   * @param retention how long to keep published events; null leaves the choice to the relays, whose
+   *     default is seven days
    */
   public void keepPublishedEvents(@Nullable Duration retention) {
     if (retention != null && (retention.isNegative() || retention.toDays() > 9_999)) {
@@ -109,8 +113,9 @@ public final class MongoOutbox {
    * Appends events in the order of the list. Let every {@link MongoException} propagate: the server
    * has aborted the transaction, or the outcome is unknown.
    *
-   * @throws IllegalStateException if the session has no active transaction, its write concern
-   *     would allow a failover to undo the commit, or the outbox is not installed; nothing has been written
+   * @throws IllegalStateException if the session has no active transaction, its write concern would
+   *     allow a failover to undo the commit, or the outbox is not installed; nothing has been
+   *     written
    * @throws org.outboxconnect.client.InvalidEventException if an event cannot be delivered; nothing
    *     has been written
    */

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.mongodb.internal.MongoStore;
 
 /**
- * Checks the caller's session before a write to the outbox or inbox. It refuses the write if the session has no active transaction, or if a failover could undo the commit. It also refuses if the outbox or inbox is not installed, because MongoDB would then create the collection implicitly. Thread-safe.
+ * Checks the caller's session before a write to the outbox or inbox. It refuses the write if the
+ * session has no active transaction, or if a failover could undo the commit. It also refuses if the
+ * outbox or inbox is not installed, because MongoDB would then create the collection implicitly.
+ * Thread-safe.
  */
 final class TransactionCheck {
 
@@ -60,7 +63,8 @@ final class TransactionCheck {
   }
 
   /**
-   * Reads the server's default write concern. The default cannot be assumed to be {@code majority}: it is {@code w: 1} in some replica sets with arbiters, and an administrator can change it.
+   * Reads the server's default write concern. The default cannot be assumed to be {@code majority}:
+   * it is {@code w: 1} in some replica sets with arbiters, and an administrator can change it.
    */
   private Document serverDefault() {
     try {

@@ -8,7 +8,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.outboxconnect.scan.internal.Evidence.Kind;
 
-/** Summarizes a scan of a source repository in Markdown. The summary shows how far the code has adopted the outbox pattern, and which dual writes remain. */
+/**
+ * Summarizes a scan of a source repository in Markdown. The summary shows how far the code has
+ * adopted the outbox pattern, and which dual writes remain.
+ */
 public final class AdoptionReport {
 
   private final StringBuilder text = new StringBuilder("# Outbox adoption\n");

@@ -19,7 +19,9 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds dual writes by following calls and in-process events through the scanned program, until it reaches a routine (a method or function) that both publishes a message and writes to the database. Each dual write is reported once, in the innermost routine that does both.
+ * Finds dual writes by following calls and in-process events through the scanned program, until it
+ * reaches a routine (a method or function) that both publishes a message and writes to the
+ * database. Each dual write is reported once, in the innermost routine that does both.
  */
 public final class Analysis {
 
@@ -33,7 +35,10 @@ public final class Analysis {
   private final Set<String> outboxWrites = new TreeSet<>();
 
   private enum Effect {
-    /** The code sends a message to a broker. This effect applies even if the send was already reported as a dual write, or belongs to a hand-written relay. */
+    /**
+     * The code sends a message to a broker. This effect applies even if the send was already
+     * reported as a dual write, or belongs to a hand-written relay.
+     */
     SENDS,
     WRITES,
     /** The code writes, or does something that a transaction may turn into a write. */
@@ -77,7 +82,10 @@ public final class Analysis {
   }
 
   private Effects effectsOf(Routine routine, int depth) {
-    if (depth < MAX_DEPTH && known.putIfAbsent(routine, new Effects()) == null) { // The empty placeholder keeps the analysis of a recursive routine from looping.
+    if (depth < MAX_DEPTH
+        && known.putIfAbsent(routine, new Effects())
+            == null) { // The empty placeholder keeps the analysis of a recursive routine from
+      // looping.
       known.put(routine, analyze(routine, depth));
     }
     return known.getOrDefault(routine, new Effects());
@@ -102,7 +110,9 @@ public final class Analysis {
     if (Apis.isQuery(call) && !effects.kinds.contains(Effect.WRITES)) {
       effects.kinds.remove(Effect.MAY_CHANGE);
     }
-    // Detect a call to a broker client whose only implementations in the scanned code are stand-ins, such as a NullProducer. Such a call can still be a send, because the library's real client may be used at run time.
+    // Detect a call to a broker client whose only implementations in the scanned code are
+    // stand-ins, such as a NullProducer. Such a call can still be a send, because the library's
+    // real client may be used at run time.
     boolean onlyStandIns =
         Apis.isBroker(call)
             && !program.types().declares(call.type())
@@ -131,7 +141,10 @@ public final class Analysis {
     return effects;
   }
 
-  /** Adds the messages that are published by the listeners that may receive the in-process event raised at this place. */
+  /**
+   * Adds the messages that are published by the listeners that may receive the in-process event
+   * raised at this place.
+   */
   private void raise(Place place, Set<Publish> publishes, int depth) {
     Argument event = place.call().argument(0);
     for (Routine listener : program.listeners()) {
@@ -166,7 +179,11 @@ public final class Analysis {
         : Optional.empty();
   }
 
-  /** Fills in a message's event or topic from the call's argument, if the called routine takes it as a parameter. Returns empty if the argument's type shows that the listener cannot receive the event. */
+  /**
+   * Fills in a message's event or topic from the call's argument, if the called routine takes it as
+   * a parameter. Returns empty if the argument's type shows that the listener cannot receive the
+   * event.
+   */
   private Optional<Publish> bind(Publish publish, Place place) {
     Argument argument = place.call().argument(publish.parameter());
     if (publish.parameter() < 0) {
@@ -206,7 +223,10 @@ public final class Analysis {
           }
         });
     if (!routine.events.isEmpty() && routine.scope.isDetached() && effects.publishes.isEmpty()) {
-      // This listener runs outside the transaction that raised its event. Pass its send on to the routines that raise the event, even if the send was already reported here. After the listener's own dual write is fixed, a crash between that transaction and the listener can still lose the message.
+      // This listener runs outside the transaction that raised its event. Pass its send on to the
+      // routines that raise the event, even if the send was already reported here. After the
+      // listener's own dual write is fixed, a crash between that transaction and the listener can
+      // still lose the message.
       callsWith(Effect.SENDS, calls).stream()
           .findFirst()
           .ifPresent(
@@ -217,7 +237,10 @@ public final class Analysis {
     return effects;
   }
 
-  /** Reports a dual write if the routine that publishes the message also changes data. If it does not, returns the message, so that the routine's callers are checked next. */
+  /**
+   * Reports a dual write if the routine that publishes the message also changes data. If it does
+   * not, returns the message, so that the routine's callers are checked next.
+   */
   private Optional<Publish> pass(
       Place place, Publish inner, List<Call> writes, List<Call> changes) {
     Routine routine = place.routine();

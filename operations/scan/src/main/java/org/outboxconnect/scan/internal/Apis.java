@@ -114,7 +114,10 @@ final class Apis {
   }
 
   /**
-   * Whether a call changes data, judging by the names of its method and its receiver. A function whose source was scanned is judged by its body instead. The methods of a repository class are an exception and are always judged by name, because they often hide their writes in a driver or an ORM.
+   * Whether a call changes data, judging by the names of its method and its receiver. A function
+   * whose source was scanned is judged by its body instead. The methods of a repository class are
+   * an exception and are always judged by name, because they often hide their writes in a driver or
+   * an ORM.
    *
    * @param libraryTypes the types from libraries that the receiver is or extends
    */
@@ -125,7 +128,10 @@ final class Apis {
     if (receiverIs(NOT_A_STORE, call)
         || libraryTypes.stream().anyMatch(type -> is(NOT_A_STORE, type))
         || (call.name().startsWith("create")
-            && receiverIs(SESSION, call))) { // Such a method of a session creates a producer, a message or a query, not stored data.
+            && receiverIs(
+                SESSION,
+                call))) { // Such a method of a session creates a producer, a message or a query,
+      // not stored data.
       return false;
     }
     if (is(WRITE, call.name())
@@ -144,7 +150,9 @@ final class Apis {
   }
 
   /**
-   * Whether a call that the scanner cannot follow may change data in a transaction. That includes any call that is made only for its effect on an object, such as a setter, because an ORM stores changed entities at the commit.
+   * Whether a call that the scanner cannot follow may change data in a transaction. That includes
+   * any call that is made only for its effect on an object, such as a setter, because an ORM stores
+   * changed entities at the commit.
    */
   static boolean mayChange(Call call) {
     if (receiverIs(NEVER_STORED, call)
@@ -157,7 +165,10 @@ final class Apis {
         && (is(MAY_WRITE, call.name()) || call.command() || isMapper || receiverIs(STORE, call));
   }
 
-  /** Whether the method's name, such as {@code findOrder}, suggests that the call changes no stored data. */
+  /**
+   * Whether the method's name, such as {@code findOrder}, suggests that the call changes no stored
+   * data.
+   */
   static boolean isQuery(Call call) {
     return is(QUERY, call.name());
   }
@@ -178,7 +189,8 @@ final class Apis {
   }
 
   /**
-   * Whether a routine (a method or function) listens to in-process events, judging by its name, its annotations and the annotations of its parameters.
+   * Whether a routine (a method or function) listens to in-process events, judging by its name, its
+   * annotations and the annotations of its parameters.
    */
   static boolean listens(String annotations, String name) {
     return LISTENER.matcher(annotations).find() || name.equals("onApplicationEvent");
@@ -189,12 +201,18 @@ final class Apis {
         "(?s).*@(\\w+Mapping|Scheduled|(Kafka|Rabbit|Jms|Sqs)(Listener|Handler)|Incoming|POST|PUT|DELETE)\\b.*");
   }
 
-  /** Whether a declared type is missing, or is too general to identify an event's class, as {@code Object} and type variables are. */
+  /**
+   * Whether a declared type is missing, or is too general to identify an event's class, as {@code
+   * Object} and type variables are.
+   */
   static boolean isAnyType(String type) {
     return type.matches("|Object|Any|Serializable|ApplicationEvent|[A-Z]");
   }
 
-  /** Returns the call's topic argument, if this is a kind of send that the Spring starter redirects to the outbox when the topic is listed in {@code outbox.kafka.topics}. */
+  /**
+   * Returns the call's topic argument, if this is a kind of send that the Spring starter redirects
+   * to the outbox when the topic is listed in {@code outbox.kafka.topics}.
+   */
   static Argument topicOf(Call call) {
     return call.name().equals("send")
             && (call.type() + call.receiver())
@@ -220,7 +238,10 @@ final class Apis {
     return is(OUTBOX, routine.owner) || is(OUTBOX, routine.name) || is(OUTBOX, file);
   }
 
-  /** Returns the name of the table that SQL text changes, or of the outbox write function that the text calls. The result is empty if the text does neither. */
+  /**
+   * Returns the name of the table that SQL text changes, or of the outbox write function that the
+   * text calls. The result is empty if the text does neither.
+   */
   static Optional<String> writtenTable(String text) {
     Matcher sql = SQL.matcher(text);
     return sql.find()
@@ -228,7 +249,11 @@ final class Apis {
         : Optional.empty();
   }
 
-  /** Returns the scope in which code runs, such as in a transaction or after the commit. The code is either a callback that is passed to the named method, or the named method itself if it is a transaction hook such as {@code afterCommit}. */
+  /**
+   * Returns the scope in which code runs, such as in a transaction or after the commit. The code is
+   * either a callback that is passed to the named method, or the named method itself if it is a
+   * transaction hook such as {@code afterCommit}.
+   */
   static Scope scopeOf(String receiver, String name, Scope outer) {
     String owner = receiver.toLowerCase(Locale.ROOT);
     if (is(AFTER_COMMIT, name)) {
@@ -245,7 +270,10 @@ final class Apis {
     return transaction ? Scope.TRANSACTION : outer;
   }
 
-  /** Returns the {@link Scope} in which a routine runs according to its annotations or decorators. If they do not determine a scope, the result is {@code outer}. */
+  /**
+   * Returns the {@link Scope} in which a routine runs according to its annotations or decorators.
+   * If they do not determine a scope, the result is {@code outer}.
+   */
   static Scope scopeOfAnnotations(String text, Scope outer) {
     if (text.matches(
             "(?s).*@\\S*(TransactionalEventListener|ApplicationModuleListener|AfterCommit).*")

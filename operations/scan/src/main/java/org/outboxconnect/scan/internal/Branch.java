@@ -3,7 +3,10 @@ package org.outboxconnect.scan.internal;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A block in the control flow of a scanned method or function, such as a loop body or an {@code else} block. Instances are compared by identity. */
+/**
+ * A block in the control flow of a scanned method or function, such as a loop body or an {@code
+ * else} block. Instances are compared by identity.
+ */
 final class Branch {
 
   /** What a block is. */
@@ -12,7 +15,10 @@ final class Branch {
     LOOP,
     TRY,
     FINALLY,
-    /** A group of alternatives, of which at most one runs. Each alternative, such as an {@code else} block, is an {@link #ARM}. */
+    /**
+     * A group of alternatives, of which at most one runs. Each alternative, such as an {@code else}
+     * block, is an {@link #ARM}.
+     */
     CHOICE,
     ARM
   }
@@ -20,7 +26,10 @@ final class Branch {
   private final @Nullable Branch parent;
   private final Kind kind;
 
-  /** The enclosing block that this arm jumps out of, for example with {@code return}. The rest of that block does not run after this arm. */
+  /**
+   * The enclosing block that this arm jumps out of, for example with {@code return}. The rest of
+   * that block does not run after this arm.
+   */
   private @Nullable Branch leaves;
 
   private boolean isHandler;
@@ -60,7 +69,10 @@ final class Branch {
     }
   }
 
-  /** Whether running the code in this block means that the code in {@code later}, which comes after it in the source, does not run. */
+  /**
+   * Whether running the code in this block means that the code in {@code later}, which comes after
+   * it in the source, does not run.
+   */
   boolean excludes(Branch later) {
     boolean runsAnyway =
         later.outwards().anyMatch(each -> each.kind == Kind.FINALLY && !isIn(each));

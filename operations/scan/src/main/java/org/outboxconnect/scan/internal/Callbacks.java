@@ -10,7 +10,8 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds the lambdas that are passed to a helper method which runs them after the commit or on another thread. It gives the calls inside such a lambda the matching {@link Scope}.
+ * Finds the lambdas that are passed to a helper method which runs them after the commit or on
+ * another thread. It gives the calls inside such a lambda the matching {@link Scope}.
  */
 final class Callbacks {
 
@@ -44,7 +45,8 @@ final class Callbacks {
   }
 
   /**
-   * Returns the scope in which a callback runs when it is passed to the call as the argument at {@code index}. The result is empty if the callback runs in the same scope as the call.
+   * Returns the scope in which a callback runs when it is passed to the call as the argument at
+   * {@code index}. The result is empty if the callback runs in the same scope as the call.
    */
   private Optional<Scope> scopeOfArgument(Routine caller, Call call, int index, int depth) {
     Optional<Scope> named =
@@ -64,7 +66,11 @@ final class Callbacks {
       return Optional.empty();
     }
     detach(helper);
-    int parameter = Math.min(index, helper.parameterNames.size() - 1); // Surplus arguments belong to the last parameter (varargs).
+    int parameter =
+        Math.min(
+            index,
+            helper.parameterNames.size()
+                - 1); // Surplus arguments belong to the last parameter (varargs).
     String name = helper.parameterNames.get(parameter);
     List<Scope> runs =
         helper.calls.stream()
@@ -86,7 +92,8 @@ final class Callbacks {
   }
 
   /**
-   * Whether the helper's class is a transaction synchronization. If such a class does not run a callback at once, it keeps the callback and runs it in its {@code afterCommit} method.
+   * Whether the helper's class is a transaction synchronization. If such a class does not run a
+   * callback at once, it keeps the callback and runs it in its {@code afterCommit} method.
    */
   private boolean isHook(Routine helper) {
     return Stream.of("afterCommit", "afterCompletion")

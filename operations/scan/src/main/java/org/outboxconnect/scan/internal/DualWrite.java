@@ -4,10 +4,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in the source code that publishes a message, but not atomically with the database's commit.
+ * A place in the source code that publishes a message, but not atomically with the database's
+ * commit.
  *
- * @param confidence {@code finding} if the scanner is certain, which requires parsed Java source. It is {@code candidate} if the source is in another language and was only matched against patterns, if the publish depends on an in-process event of unknown type, or if the scanner found neither a transaction nor a write.
- * @param transaction the method that begins the transaction of the database write; null if the code may run without a transaction
+ * @param confidence {@code finding} if the scanner is certain, which requires parsed Java source.
+ *     It is {@code candidate} if the source is in another language and was only matched against
+ *     patterns, if the publish depends on an in-process event of unknown type, or if the scanner
+ *     found neither a transaction nor a write.
+ * @param transaction the method that begins the transaction of the database write; null if the code
+ *     may run without a transaction
  */
 public record DualWrite(
     String file,

@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 /** The places in a source tree that show how far it has adopted the outbox pattern. */
 public final class Evidence {
 
-  /** The parts of an outbox setup that a line of a file can be evidence of, each with the pattern that recognizes it. */
+  /**
+   * The parts of an outbox setup that a line of a file can be evidence of, each with the pattern
+   * that recognizes it.
+   */
   enum Kind {
     CDC_RELAY("OutboxCdcSource|outboxctl\\b.* install(?!.*polling)"),
     DEBEZIUM_RELAY("outbox\\.EventRouter"),

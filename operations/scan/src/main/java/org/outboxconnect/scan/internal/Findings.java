@@ -24,7 +24,8 @@ final class Findings {
   /**
    * A place where the code both publishes a message and changes data.
    *
-   * @param write the nearest database write; null if there is no explicit write, as when an ORM stores changed entities at the commit
+   * @param write the nearest database write; null if there is no explicit write, as when an ORM
+   *     stores changed entities at the commit
    */
   record Site(Place place, Publish publish, @Nullable Call write) {
 
@@ -48,7 +49,10 @@ final class Findings {
   private final Set<Place> hooks = new LinkedHashSet<>();
 
   /**
-   * Creates an instance without findings. For a routine (a method or function), {@code notices} returns two kinds of places in that routine and in the code that it calls: sends in exception handlers, and callbacks that are attached to a send. Both behave differently once the send goes through the outbox, so the report adds a caution about them.
+   * Creates an instance without findings. For a routine (a method or function), {@code notices}
+   * returns two kinds of places in that routine and in the code that it calls: sends in exception
+   * handlers, and callbacks that are attached to a send. Both behave differently once the send goes
+   * through the outbox, so the report adds a caution about them.
    */
   Findings(Settings settings, Transactions transactions, Function<Routine, Set<Place>> notices) {
     this.notices = notices;
@@ -58,7 +62,9 @@ final class Findings {
 
   void add(Site site) {
     Place origin = site.publish().origin();
-    // A site can publish indirectly, by raising an in-process event whose listener sends the message. Ignore such a site if the event's type is unknown and the listener is in another module, because nothing shows that the listener receives the event.
+    // A site can publish indirectly, by raising an in-process event whose listener sends the
+    // message. Ignore such a site if the event's type is unknown and the listener is in another
+    // module, because nothing shows that the listener receives the event.
     if (site.isProven()
         || origin == null
         || Paths.isSameModule(site.place().routine().path, origin.routine().path)) {
@@ -67,13 +73,17 @@ final class Findings {
   }
 
   /**
-   * Records a publish in a hook, which is code that runs after a commit. If the scan finds no transaction that triggers the hook, the dual write is reported at the hook itself.
+   * Records a publish in a hook, which is code that runs after a commit. If the scan finds no
+   * transaction that triggers the hook, the dual write is reported at the hook itself.
    */
   void addHook(Place hook) {
     hooks.add(hook);
   }
 
-  /** Returns the dual writes, at most one for each source line. Each is mapped to the places in the scanned source at which a user can suppress it with a comment. */
+  /**
+   * Returns the dual writes, at most one for each source line. Each is mapped to the places in the
+   * scanned source at which a user can suppress it with a comment.
+   */
   Map<DualWrite, List<Place>> dualWrites() {
     Set<Place> unclaimed = new LinkedHashSet<>(hooks);
     sites.forEach(site -> unclaimed.remove(site.publish().origin()));

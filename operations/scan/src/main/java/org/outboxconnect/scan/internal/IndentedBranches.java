@@ -28,7 +28,8 @@ final class IndentedBranches {
    * An open block.
    *
    * @param header the branch in which the calls in the block's condition run
-   * @param choice the parent branch that the block shares with the alternatives that follow it, such as an {@code else}
+   * @param choice the parent branch that the block shares with the alternatives that follow it,
+   *     such as an {@code else}
    */
   private record Block(int indent, String code, Branch header, Branch body, Branch choice) {}
 
@@ -38,7 +39,9 @@ final class IndentedBranches {
     blocks.push(new Block(-1, "", root, root, root));
   }
 
-  /** Takes the next line of the file, and returns the branch in which the calls on that line run. */
+  /**
+   * Takes the next line of the file, and returns the branch in which the calls on that line run.
+   */
   Branch next(int indent, String code) {
     if (code.equals("{") || (openInHeader > 0 && indent >= blocks.getFirst().indent())) {
       openInHeader += unclosed(code);
@@ -95,7 +98,8 @@ final class IndentedBranches {
               : previous.equals("fallthrough");
       return !fallsThrough;
     }
-    // A closing brace on its own line continues the group of alternatives, so that an else or catch on the next line still joins that group.
+    // A closing brace on its own line continues the group of alternatives, so that an else or catch
+    // on the next line still joins that group.
     return isWhenEntry(code)
         || code.equals("}")
         || CATCH.matcher(code).matches()

@@ -19,12 +19,17 @@ import com.github.javaparser.ast.stmt.YieldStmt;
 import java.util.IdentityHashMap;
 import org.outboxconnect.scan.internal.Branch.Kind;
 
-/** Divides Java statements into the blocks of their control flow, each of which is a {@link Branch}. */
+/**
+ * Divides Java statements into the blocks of their control flow, each of which is a {@link Branch}.
+ */
 final class JavaBranches {
 
   private JavaBranches() {}
 
-  /** Returns the children of a syntax node that run in a block of their own, such as the body of a loop, each with its block. */
+  /**
+   * Returns the children of a syntax node that run in a block of their own, such as the body of a
+   * loop, each with its block.
+   */
   static IdentityHashMap<Node, Branch> of(Node node, Branch outer) {
     IdentityHashMap<Node, Branch> blocks = new IdentityHashMap<>();
     Branch choice = outer.child(Kind.CHOICE);
@@ -46,7 +51,9 @@ final class JavaBranches {
         arm = fallsThrough ? arm : choice.child(Kind.ARM);
       }
     } else if (node instanceof TryStmt attempt) {
-      // Treat the try block and its handlers as alternatives. A message that a handler sends reports or repairs a failure. It does not announce what the try block wrote, so the two do not form a dual write.
+      // Treat the try block and its handlers as alternatives. A message that a handler sends
+      // reports or repairs a failure. It does not announce what the try block wrote, so the two do
+      // not form a dual write.
       blocks.put(attempt.getTryBlock(), choice.child(Kind.ARM).child(Kind.TRY));
       attempt.getCatchClauses().forEach(each -> arm(each, choice, blocks));
       attempt.getFinallyBlock().ifPresent(each -> blocks.put(each, outer.child(Kind.FINALLY)));

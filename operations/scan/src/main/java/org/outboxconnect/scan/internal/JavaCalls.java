@@ -36,7 +36,8 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Reads the calls in one Java method. It takes the types and values of their receivers and arguments from the declarations in the source.
+ * Reads the calls in one Java method. It takes the types and values of their receivers and
+ * arguments from the declarations in the source.
  */
 final class JavaCalls {
 
@@ -51,7 +52,10 @@ final class JavaCalls {
   /** The variables that hold an object which the method created. */
   private final Set<String> created = new HashSet<>();
 
-  /** For each callback, the range that its calls occupy in {@link Routine#calls}: the index of its first call, and the index after its last call. */
+  /**
+   * For each callback, the range that its calls occupy in {@link Routine#calls}: the index of its
+   * first call, and the index after its last call.
+   */
   private final IdentityHashMap<Node, int[]> bodies = new IdentityHashMap<>();
 
   /**
@@ -118,7 +122,10 @@ final class JavaCalls {
     }
   }
 
-  /** Returns the callbacks among a call's arguments, including those that are passed through a local variable. */
+  /**
+   * Returns the callbacks among a call's arguments, including those that are passed through a local
+   * variable.
+   */
   List<Routine.Callback> callbacks(NodeWithArguments<?> call, int index) {
     List<Routine.Callback> callbacks = new ArrayList<>();
     for (int i = 0; i < call.getArguments().size(); i++) {
@@ -217,7 +224,10 @@ final class JavaCalls {
     return types.containsKey(name) ? owner + "." + name : name;
   }
 
-  /** Returns the class at which a chain of calls starts, such as {@code Placed} for {@code Placed.builder().build()}. The result is empty if the chain does not start at a class name. */
+  /**
+   * Returns the class at which a chain of calls starts, such as {@code Placed} for {@code
+   * Placed.builder().build()}. The result is empty if the chain does not start at a class name.
+   */
   private static String classOfChain(MethodCallExpr call) {
     Expression target = call.getScope().orElse(null);
     return target instanceof MethodCallExpr previous
@@ -229,7 +239,9 @@ final class JavaCalls {
   }
 
   /**
-   * Converts a string expression into an {@link Argument#text()}, in which each variable is replaced by a placeholder. {@code qualified} returns the name for a variable's placeholder, under which {@link Settings} later looks up the value.
+   * Converts a string expression into an {@link Argument#text()}, in which each variable is
+   * replaced by a placeholder. {@code qualified} returns the name for a variable's placeholder,
+   * under which {@link Settings} later looks up the value.
    */
   static String text(Expression value, UnaryOperator<String> qualified) {
     if (value instanceof StringLiteralExpr literal) {
@@ -250,9 +262,13 @@ final class JavaCalls {
     return "";
   }
 
-  /** Whether nothing uses the call's result. For a method reference, and for a call that is the whole body of a lambda, the source does not show this, and the result counts as unused. */
+  /**
+   * Whether nothing uses the call's result. For a method reference, and for a call that is the
+   * whole body of a lambda, the source does not show this, and the result counts as unused.
+   */
   private static boolean isStatement(Node at) {
-    // For a method call, "at" is the node of the method's name. Its parent is the call, so the statement is two levels up.
+    // For a method call, "at" is the node of the method's name. Its parent is the call, so the
+    // statement is two levels up.
     return at instanceof MethodReferenceExpr
         || at.getParentNode()
             .flatMap(Node::getParentNode)

@@ -121,7 +121,8 @@ final class JavaReader {
   }
 
   /**
-   * Records in the settings the strings of a class that may be topic names. These are the values of final fields, and the values that Spring injects with {@code @Value}.
+   * Records in the settings the strings of a class that may be topic names. These are the values of
+   * final fields, and the values that Spring injects with {@code @Value}.
    */
   private static void addConstants(String path, TypeDeclaration<?> type, Settings settings) {
     String owner = type.getNameAsString();

@@ -21,7 +21,10 @@ final class Paths {
         .toList();
   }
 
-  /** Whether both files are below the same {@code src} directory, or neither is below a {@code src} directory. */
+  /**
+   * Whether both files are below the same {@code src} directory, or neither is below a {@code src}
+   * directory.
+   */
   static boolean isSameModule(String one, String other) {
     return module(one).equals(module(other));
   }

@@ -15,7 +15,9 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Reads Python, JavaScript, TypeScript, Kotlin and Go by patterns. The reader assumes that a block ends where the indentation returns to that of the block's first line. This is true of formatted code in all of these languages.
+ * Reads Python, JavaScript, TypeScript, Kotlin and Go by patterns. The reader assumes that a block
+ * ends where the indentation returns to that of the block's first line. This is true of formatted
+ * code in all of these languages.
  */
 final class PatternReader {
 
@@ -172,7 +174,11 @@ final class PatternReader {
     }
   }
 
-  /** Opens a block for the class or function that starts on a line. Returns the position in the line from which to look for calls, which for a named function is the end of its name. Returns -1 if no class or function starts on the line. */
+  /**
+   * Opens a block for the class or function that starts on a line. Returns the position in the line
+   * from which to look for calls, which for a named function is the end of its name. Returns -1 if
+   * no class or function starts on the line.
+   */
   private int open(String line, int indent) {
     Block outer = blocks.getFirst();
     Matcher type = CLASS.matcher(line);
@@ -206,7 +212,9 @@ final class PatternReader {
       openRoutine(indent, outer.owner(), method.group(name), line);
       return method.end(name);
     }
-    // A closure counts as part of the function that contains it. A closure that handles HTTP requests is an exception and becomes a routine of its own, because one function often defines many unrelated handlers.
+    // A closure counts as part of the function that contains it. A closure that handles HTTP
+    // requests is an exception and becomes a routine of its own, because one function often defines
+    // many unrelated handlers.
     Matcher closure = (outer.routine() == null ? CLOSURE : HANDLER).matcher(line);
     if (closure.find() && CLOSURE.matcher(line).find()) {
       openRoutine(indent, outer.owner(), "", line);
@@ -227,7 +235,10 @@ final class PatternReader {
   }
 
   /**
-   * Returns the type that follows the opening parenthesis at the given position. In a declaration, that is the type of the first parameter. In a call, it is the type of a first argument that is created in place, as in {@code publish(Placed(id))}. The result is empty if the code shows no specific type.
+   * Returns the type that follows the opening parenthesis at the given position. In a declaration,
+   * that is the type of the first parameter. In a call, it is the type of a first argument that is
+   * created in place, as in {@code publish(Placed(id))}. The result is empty if the code shows no
+   * specific type.
    */
   private static String firstType(String code, int parenthesis) {
     Matcher type = FIRST_TYPE.matcher(code).region(parenthesis, code.length());

@@ -10,7 +10,10 @@ import java.util.stream.Stream;
 import org.outboxconnect.scan.internal.Routine.Argument;
 import org.outboxconnect.scan.internal.Routine.Call;
 
-/** Holds the routines (methods and functions) of a scanned source tree, and determines which of them a call may reach. */
+/**
+ * Holds the routines (methods and functions) of a scanned source tree, and determines which of them
+ * a call may reach.
+ */
 final class Program {
 
   private final List<Routine> routines = new ArrayList<>();
@@ -59,7 +62,10 @@ final class Program {
         .toList();
   }
 
-  /** Returns the name of an argument's type. The result is empty if the type is unknown, or is as general as {@code Object}. */
+  /**
+   * Returns the name of an argument's type. The result is empty if the type is unknown, or is as
+   * general as {@code Object}.
+   */
   String typeOf(Routine caller, Argument argument) {
     Call source = argument.source();
     String type =
@@ -112,7 +118,10 @@ final class Program {
     return fitsReceiver && fitsArguments(call, target);
   }
 
-  /** Whether the call's arguments can match the target's parameters. This rules out the overloads that the call cannot refer to. */
+  /**
+   * Whether the call's arguments can match the target's parameters. This rules out the overloads
+   * that the call cannot refer to.
+   */
   private boolean fitsArguments(Call call, Routine target) {
     List<String> parameters = target.parameters;
     List<Argument> arguments = call.arguments();

@@ -6,14 +6,22 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * A message that the scanned code sends to a broker. The analysis passes it from the sending routine (a method or function) up to the callers, until it reaches a routine that also writes to the database. The "current routine" is the routine that the message has reached so far.
+ * A message that the scanned code sends to a broker. The analysis passes it from the sending
+ * routine (a method or function) up to the callers, until it reaches a routine that also writes to
+ * the database. The "current routine" is the routine that the message has reached so far.
  *
- * @param scope when the message is sent, as seen from the current routine, for example after the commit
- * @param origin the listener of an in-process event, or the after-commit or asynchronous callback, that sends the message
+ * @param scope when the message is sent, as seen from the current routine, for example after the
+ *     commit
+ * @param origin the listener of an in-process event, or the after-commit or asynchronous callback,
+ *     that sends the message
  * @param event the type of in-process event that the listener takes; empty if it takes any type
- * @param topic the topic, as an {@link Argument#text()}, if the message is sent with a Spring class such as {@code KafkaTemplate}
- * @param parameter the index of the current routine's parameter that holds the in-process event. For a message that is sent without such an event, it is the index of the parameter that holds the topic. It is -1 if there is no such parameter.
- * @param withChange whether one run of the code can both send the message and make a call that may change data
+ * @param topic the topic, as an {@link Argument#text()}, if the message is sent with a Spring class
+ *     such as {@code KafkaTemplate}
+ * @param parameter the index of the current routine's parameter that holds the in-process event.
+ *     For a message that is sent without such an event, it is the index of the parameter that holds
+ *     the topic. It is -1 if there is no such parameter.
+ * @param withChange whether one run of the code can both send the message and make a call that may
+ *     change data
  */
 record Publish(
     Kind kind,
@@ -39,7 +47,8 @@ record Publish(
   record Place(Routine routine, Call call) {
 
     /**
-     * Whether the routine itself has begun a transaction around the call, or around the code that registers the after-commit callback which makes the call.
+     * Whether the routine itself has begun a transaction around the call, or around the code that
+     * registers the after-commit callback which makes the call.
      */
     boolean isInTransaction() {
       return call.scope() == Scope.TRANSACTION || routine.scope == Scope.TRANSACTION;
@@ -68,7 +77,8 @@ record Publish(
   }
 
   /**
-   * Returns this message with the given place as its origin. That place is a call in a listener, or a call that runs separately from the transaction.
+   * Returns this message with the given place as its origin. That place is a call in a listener, or
+   * a call that runs separately from the transaction.
    */
   Publish through(Place place) {
     Scope outer = place.call().scope();

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A method or function of the scanned source code, reduced to the calls that it makes. Instances are compared by identity. */
+/**
+ * A method or function of the scanned source code, reduced to the calls that it makes. Instances
+ * are compared by identity.
+ */
 final class Routine {
 
   /** When a call runs, relative to a database transaction. */
@@ -26,8 +29,11 @@ final class Routine {
    *
    * @param receiver the last name before the dot; empty without a receiver
    * @param type the declared type of the receiver; empty if it is unknown
-   * @param command whether the call is made for its effect on an object that may be stored in the database, like a setter of an entity. This is assumed if the call's result is unused and the routine did not create the receiver.
-   * @param arguments the call's arguments; null if even their number is unknown, as for a method reference
+   * @param command whether the call is made for its effect on an object that may be stored in the
+   *     database, like a setter of an entity. This is assumed if the call's result is unused and
+   *     the routine did not create the receiver.
+   * @param arguments the call's arguments; null if even their number is unknown, as for a method
+   *     reference
    */
   record Call(
       int line,
@@ -71,10 +77,12 @@ final class Routine {
    * What the source shows of an argument.
    *
    * @param type its declared type; empty if it is unknown
-   * @param source the call whose result is passed as the argument; null if the argument is not the result of a call
+   * @param source the call whose result is passed as the argument; null if the argument is not the
+   *     result of a call
    * @param text its value as a string, with {@code ${name}} for each constant or property; empty if
    *     it is unknown
-   * @param parameter if the calling routine passes on one of its own parameters as this argument, the index of that parameter; -1 in all other cases
+   * @param parameter if the calling routine passes on one of its own parameters as this argument,
+   *     the index of that parameter; -1 in all other cases
    */
   record Argument(String type, @Nullable Call source, String text, int parameter) {
     static final Argument UNKNOWN = new Argument("", null, "", -1);
@@ -100,13 +108,18 @@ final class Routine {
   /** The names of its parameters; empty outside Java. */
   List<String> parameterNames = List.of();
 
-  /** Whether this routine runs in a transaction of its own ({@code REQUIRES_NEW}), which commits regardless of the caller's transaction. */
+  /**
+   * Whether this routine runs in a transaction of its own ({@code REQUIRES_NEW}), which commits
+   * regardless of the caller's transaction.
+   */
   boolean hasOwnTransaction;
 
   /** The types of the in-process events that it listens to. An empty name stands for any event. */
   List<String> events = List.of();
 
-  /** Whether a framework also calls this routine, for example to handle a request or on a schedule. */
+  /**
+   * Whether a framework also calls this routine, for example to handle a request or on a schedule.
+   */
   boolean isEntryPoint;
 
   /** The types of its parameters; null if their number is unknown or variable. */

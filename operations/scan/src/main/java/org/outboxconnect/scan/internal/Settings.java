@@ -18,7 +18,8 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * The string constants and Spring Boot properties of a scanned source tree. The scanner uses them to resolve the names of the topics to which the code sends. Spring profiles are ignored.
+ * The string constants and Spring Boot properties of a scanned source tree. The scanner uses them
+ * to resolve the names of the topics to which the code sends. Spring profiles are ignored.
  */
 final class Settings {
 
@@ -42,7 +43,8 @@ final class Settings {
   }
 
   /**
-   * Reads the file if it is an application's configuration. A malformed file is treated as if it listed no topics.
+   * Reads the file if it is an application's configuration. A malformed file is treated as if it
+   * listed no topics.
    */
   void read(String path, String text) throws IOException {
     hasStarter |= BUILD_FILE.matcher(path).matches() && STARTER.matcher(text).find();
@@ -65,7 +67,8 @@ final class Settings {
                         (one, other) -> one + "," + other));
       } else {
         // Remove the @ that starts a Maven placeholder such as @name@, because YAML reserves that
-        // character. In a real build, Maven replaces such placeholders before Spring reads the file.
+        // character. In a real build, Maven replaces such placeholders before Spring reads the
+        // file.
         Iterator<Object> documents =
             new Load(LoadSettings.builder().build())
                 .loadAllFromString(text.replace(" @", " "))
@@ -100,7 +103,9 @@ final class Settings {
   }
 
   /**
-   * Whether the application of a source file lists the topic in {@code outbox.kafka.topics}. The method uses the configuration that is closest to the file in the directory tree. If several are equally close, all of them must list the topic.
+   * Whether the application of a source file lists the topic in {@code outbox.kafka.topics}. The
+   * method uses the configuration that is closest to the file in the directory tree. If several are
+   * equally close, all of them must list the topic.
    */
   boolean isOutboxTopic(String topic, String path) {
     List<Map.Entry<String, Map<String, String>>> closest =
@@ -121,7 +126,10 @@ final class Settings {
     }
   }
 
-  /** Replaces each placeholder in the text with the value of the constant or property that it names. The result is empty if any placeholder has no value. */
+  /**
+   * Replaces each placeholder in the text with the value of the constant or property that it names.
+   * The result is empty if any placeholder has no value.
+   */
   private String resolve(String text, Map<String, String> application, String path) {
     String resolved = text;
     for (int i = 0; i < MAX_DEPTH; i++) {

@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 import org.outboxconnect.scan.internal.Publish.Place;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
-/** Finds the transaction in which a call runs, by examining the routine (method or function) that contains the call, and that routine's callers. */
+/**
+ * Finds the transaction in which a call runs, by examining the routine (method or function) that
+ * contains the call, and that routine's callers.
+ */
 final class Transactions {
 
   private final Types types;
@@ -32,7 +35,8 @@ final class Transactions {
   }
 
   /**
-   * Returns a routine that begins the transaction in which a call runs. The result is empty if any path to the call has no transaction.
+   * Returns a routine that begins the transaction in which a call runs. The result is empty if any
+   * path to the call has no transaction.
    */
   Optional<Routine> around(Place place) {
     return around(place, new HashMap<>());
@@ -47,7 +51,8 @@ final class Transactions {
       return Optional.empty();
     }
     Optional<Routine> own = isAnnotated ? Optional.of(routine) : Optional.empty();
-    if (known.putIfAbsent(routine, own) == null) { // Visit each routine only once, so that a cycle of calls ends.
+    if (known.putIfAbsent(routine, own)
+        == null) { // Visit each routine only once, so that a cycle of calls ends.
       List<Optional<Routine>> outer =
           callersOf(routine)
               .filter(caller -> !isAnnotated || bypassesProxy(caller))
@@ -67,7 +72,10 @@ final class Transactions {
   }
 
   /**
-   * Returns the method that needs {@code @Transactional} for the routine to run in a transaction. Usually that is the routine itself. However, Spring ignores the annotation when a bean calls its own method. If the routine is called in that way, the result is the outermost method of the bean that leads to the routine.
+   * Returns the method that needs {@code @Transactional} for the routine to run in a transaction.
+   * Usually that is the routine itself. However, Spring ignores the annotation when a bean calls
+   * its own method. If the routine is called in that way, the result is the outermost method of the
+   * bean that leads to the routine.
    */
   Routine methodToAnnotate(Routine routine) {
     return outermost(routine, new HashSet<>());

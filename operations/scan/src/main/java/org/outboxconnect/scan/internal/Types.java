@@ -70,7 +70,10 @@ final class Types {
     return found;
   }
 
-  /** Whether a simple type name can refer to the same declaration in the files {@code one} and {@code other}. A source tree can declare several types with the same simple name. */
+  /**
+   * Whether a simple type name can refer to the same declaration in the files {@code one} and
+   * {@code other}. A source tree can declare several types with the same simple name.
+   */
   boolean isSame(String type, String one, String other) {
     Set<String> declarations = files.getOrDefault(type, Set.of());
     return declarations.size() < 2

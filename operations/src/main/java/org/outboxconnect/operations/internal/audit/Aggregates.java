@@ -4,7 +4,9 @@ import java.util.Arrays;
 import org.apache.commons.codec.digest.MurmurHash2;
 
 /**
- * Tracks the aggregates of the audited rows. Each aggregate is a record key in one topic, and is identified by a number. For each aggregate, this class stores what the audit has read from the topic so far.
+ * Tracks the aggregates of the audited rows. Each aggregate is a record key in one topic, and is
+ * identified by a number. For each aggregate, this class stores what the audit has read from the
+ * topic so far.
  */
 final class Aggregates {
 
@@ -35,7 +37,8 @@ final class Aggregates {
     }
     hashes[size] = hash(key);
     partitionHashes[size] =
-        MurmurHash2.hash32(key, key.length) & Integer.MAX_VALUE; // Kafka's default partitioner computes the same hash.
+        MurmurHash2.hash32(key, key.length)
+            & Integer.MAX_VALUE; // Kafka's default partitioner computes the same hash.
     topics[size] = topic;
     index.add(hashes[size] + topic, size);
     return size++;
@@ -65,7 +68,9 @@ final class Aggregates {
   }
 
   /**
-   * Returns the number of the aggregate's newest row whose Kafka record the audit has read, or {@link HashIndex#NONE} if there is no such row. The newest row is the one with the highest value in the outbox's {@code position} column.
+   * Returns the number of the aggregate's newest row whose Kafka record the audit has read, or
+   * {@link HashIndex#NONE} if there is no such row. The newest row is the one with the highest
+   * value in the outbox's {@code position} column.
    */
   int newestRow(int aggregate) {
     return newestRows[aggregate];
@@ -80,7 +85,11 @@ final class Aggregates {
     partitions[aggregate] = (short) partition;
   }
 
-  /** Whether the last record that was read for this aggregate is anything other than the first delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate, or belongs to no audited row. */
+  /**
+   * Whether the last record that was read for this aggregate is anything other than the first
+   * delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate,
+   * or belongs to no audited row.
+   */
   boolean endsWithOtherRecord(int aggregate) {
     return endsWithOtherRecord[aggregate];
   }

@@ -28,7 +28,10 @@ import picocli.CommandLine.Option;
     })
 public final class AuditCommand extends Subcommand {
 
-  /** The part of the heap that is reserved for everything except the outbox rows, which the audit holds in memory. */
+  /**
+   * The part of the heap that is reserved for everything except the outbox rows, which the audit
+   * holds in memory.
+   */
   private static final long RESERVED_BYTES = 72L << 20;
 
   private static final int MAX_LIMIT = 10_000;
@@ -138,7 +141,9 @@ public final class AuditCommand extends Subcommand {
       Context context, Routing routing, OutboxReader reader, Duration slotWait, Report report) {
 
     /**
-     * Compares one part of the outbox with the topics. It reads the rows before the topics. Every event that had been published when the rows were read is then already in its topic, and is not mistaken for a missing event.
+     * Compares one part of the outbox with the topics. It reads the rows before the topics. Every
+     * event that had been published when the rows were read is then already in its topic, and is
+     * not mistaken for a missing event.
      */
     void compare(Part part) throws Exception {
       Topics topics = new Topics(context.kafka(), context.output());
@@ -146,7 +151,10 @@ public final class AuditCommand extends Subcommand {
           reader.read(part, rows -> new Comparison(fitting(rows), routing, topics, report));
       topics.readOn(comparison.topicNames(), comparison::compare);
       boolean confirmed = comparison.dependsOnSlot() && reader.awaitSlots(slotWait);
-      // Read the held events after waiting for the slot, and before reading the topics again. The relay stores an event as held before the slot advances past it, and keeps it until Kafka has it. In this order, such an event is therefore found either among the held events or in its topic.
+      // Read the held events after waiting for the slot, and before reading the topics again. The
+      // relay stores an event as held before the slot advances past it, and keeps it until Kafka
+      // has it. In this order, such an event is therefore found either among the held events or in
+      // its topic.
       reader.readHeld(comparison::noteHeld);
       if (confirmed) {
         topics.readOn(comparison.topicNames(), comparison::compare);

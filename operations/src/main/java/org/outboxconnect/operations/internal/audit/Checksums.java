@@ -20,7 +20,10 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
 
 /**
- * Computes checksums of a payload and of the headers that a row should give its record. A record can have additional headers from Debezium or other SMTs, so the comparison must know which header names a row's checksum covers. Such a list of names is called a shape. Each distinct shape is stored once, and rows refer to it by number.
+ * Computes checksums of a payload and of the headers that a row should give its record. A record
+ * can have additional headers from Debezium or other SMTs, so the comparison must know which header
+ * names a row's checksum covers. Such a list of names is called a shape. Each distinct shape is
+ * stored once, and rows refer to it by number.
  */
 final class Checksums {
 
@@ -30,7 +33,9 @@ final class Checksums {
   private static final int MAX_NAME_CHARACTERS = 200_000;
 
   /**
-   * The headers that are not compared. A Connect worker with a tracing agent replaces the trace context. {@code outboxctl replay}, which sends events again, replaces the headers that mark a replay.
+   * The headers that are not compared. A Connect worker with a tracing agent replaces the trace
+   * context. {@code outboxctl replay}, which sends events again, replaces the headers that mark a
+   * replay.
    */
   private static final Set<String> IGNORED =
       Set.of(
@@ -71,7 +76,9 @@ final class Checksums {
       HeaderSet.of(row, selection)
           .forEach(
               (name, value) -> {
-                // Also skip the CloudEvents headers, whose names start with ce_. If the relay has the setting cloudevents.source, it replaces or drops some of the row's ce_ headers.
+                // Also skip the CloudEvents headers, whose names start with ce_. If the relay has
+                // the setting cloudevents.source, it replaces or drops some of the row's ce_
+                // headers.
                 if (!IGNORED.contains(name) && !name.startsWith(CloudEvents.PREFIX)) {
                   names.add(name);
                   update(value.getBytes(UTF_8));
@@ -88,7 +95,8 @@ final class Checksums {
     if (known != null) {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
-      // This limit also keeps a shape's number within a short. The header name eventType alone adds 9 characters for each shape, so the limit is reached after 22,223 such shapes.
+      // This limit also keeps a shape's number within a short. The header name eventType alone adds
+      // 9 characters for each shape, so the limit is reached after 22,223 such shapes.
       uncompared++;
       return UNCOMPARED;
     }

@@ -22,7 +22,9 @@ import org.outboxconnect.operations.internal.audit.Report.Kind;
 import org.outboxconnect.operations.internal.audit.Rows.Flag;
 
 /**
- * Runs one pass of {@code outboxctl audit}, which covers as many outbox rows as fit in memory. It receives the rows, then compares the Kafka records with them, and finally classifies the rows whose record has not arrived.
+ * Runs one pass of {@code outboxctl audit}, which covers as many outbox rows as fit in memory. It
+ * receives the rows, then compares the Kafka records with them, and finally classifies the rows
+ * whose record has not arrived.
  */
 final class Comparison implements Consumer<Row> {
 
@@ -144,7 +146,8 @@ final class Comparison implements Consumer<Row> {
   }
 
   /**
-   * Records that a row's record has arrived. Returns whether this is the row's first record. Records that {@code outboxctl replay} has sent do not count.
+   * Records that a row's record has arrived. Returns whether this is the row's first record.
+   * Records that {@code outboxctl replay} has sent do not count.
    */
   private boolean noteArrival(int row, ConsumerRecord<byte[], byte[]> record) {
     if (record.headers().lastHeader("outboxReplayId") != null) {
@@ -228,7 +231,11 @@ final class Comparison implements Consumer<Row> {
     return absentRows().findAny().isPresent();
   }
 
-  /** Whether the result for any row without a record depends on the replication slot. The event of such a row should be in Kafka if the slot has confirmed it, and is still in flight if the slot has not. */
+  /**
+   * Whether the result for any row without a record depends on the replication slot. The event of
+   * such a row should be in Kafka if the slot has confirmed it, and is still in flight if the slot
+   * has not.
+   */
   boolean dependsOnSlot() {
     return absentRows().anyMatch(row -> judge(row, false) != judge(row, true));
   }

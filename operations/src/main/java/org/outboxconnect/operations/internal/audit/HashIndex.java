@@ -2,7 +2,11 @@ package org.outboxconnect.operations.internal.audit;
 
 import java.util.function.IntPredicate;
 
-/** A hash table with open addressing that maps hashes to positions in the caller's arrays. It needs six bytes per entry. It does not store the keys, so the caller passes a test to {@link #find} that recognizes the wanted entry. */
+/**
+ * A hash table with open addressing that maps hashes to positions in the caller's arrays. It needs
+ * six bytes per entry. It does not store the keys, so the caller passes a test to {@link #find}
+ * that recognizes the wanted entry.
+ */
 final class HashIndex {
 
   static final int NONE = -1;
@@ -32,7 +36,9 @@ final class HashIndex {
   }
 
   /**
-   * Returns the index in {@code slots} at which the search for a hash starts. It mixes the bits first, because the hashes come from IDs that can be consecutive, and would then cluster in one part of the table.
+   * Returns the index in {@code slots} at which the search for a hash starts. It mixes the bits
+   * first, because the hashes come from IDs that can be consecutive, and would then cluster in one
+   * part of the table.
    */
   private int firstSlot(long hash) {
     long mixed = (hash ^ (hash >>> 32)) * 0x9E3779B97F4A7C15L;

@@ -24,14 +24,18 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   record Filter(@Nullable String aggregateType, @Nullable String since, @Nullable String until) {}
 
   /**
-   * Selects the rows of one pass. The audit divides the rows into {@code of} passes, so that the rows of each pass fit in memory. A row belongs to this pass if the hash of its aggregate ID, modulo {@code of}, equals {@code number}.
+   * Selects the rows of one pass. The audit divides the rows into {@code of} passes, so that the
+   * rows of each pass fit in memory. A row belongs to this pass if the hash of its aggregate ID,
+   * modulo {@code of}, equals {@code number}.
    */
   record Part(int number, int of) {}
 
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * The query that builds the FROM and WHERE clauses for the audited rows. With a polling relay, {@code outboxctl replay} sends an event again by inserting a copy of its row. The clauses leave out such copies.
+   * The query that builds the FROM and WHERE clauses for the audited rows. With a polling relay,
+   * {@code outboxctl replay} sends an event again by inserting a copy of its row. The clauses leave
+   * out such copies.
    */
   private static final String SOURCE =
       """
@@ -72,7 +76,11 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
             filter.until()));
   }
 
-  /** Reads the rows of one pass from a single database snapshot. It counts the rows, calls {@code sinks} with that count to create a consumer, passes each row to the consumer, and returns the consumer. */
+  /**
+   * Reads the rows of one pass from a single database snapshot. It counts the rows, calls {@code
+   * sinks} with that count to create a consumer, passes each row to the consumer, and returns the
+   * consumer.
+   */
   <T extends Consumer<Row>> T read(Part part, IntFunction<T> sinks) throws SQLException {
     Connection connection = database.connection();
     connection.setAutoCommit(false);
@@ -104,13 +112,15 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       for (byte[] message = copy.readFromCopy(); message != null; message = copy.readFromCopy()) {
         ByteBuffer fields = ByteBuffer.wrap(message).position(skip);
         skip = 0;
-        if (fields.getShort() > 0) { // Skip the trailer of the binary COPY format, whose field count is -1.
+        if (fields.getShort()
+            > 0) { // Skip the trailer of the binary COPY format, whose field count is -1.
           sink.accept(new Row(fields));
         }
       }
     } finally {
       if (copy.isActive()) {
-        copy.cancelCopy(); // Cancel an unfinished COPY. While it is active, the rollback in read() would wait forever.
+        copy.cancelCopy(); // Cancel an unfinished COPY. While it is active, the rollback in read()
+        // would wait forever.
       }
     }
   }

@@ -9,7 +9,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.operations.internal.cli.Output;
 
-/** Collects and prints the results of an audit. It counts the events with each kind of result, and keeps the first few of them as examples. */
+/**
+ * Collects and prints the results of an audit. It counts the events with each kind of result, and
+ * keeps the first few of them as examples.
+ */
 final class Report {
 
   enum Kind {

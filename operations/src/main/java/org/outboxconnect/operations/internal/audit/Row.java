@@ -12,7 +12,10 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
-/** One outbox row that {@link OutboxReader} has read, decoded from the binary format of PostgreSQL's COPY. */
+/**
+ * One outbox row that {@link OutboxReader} has read, decoded from the binary format of PostgreSQL's
+ * COPY.
+ */
 final class Row implements OutboxRow {
 
   final UUID uuid;
@@ -75,7 +78,10 @@ final class Row implements OutboxRow {
     }
   }
 
-  /** Returns the text of a column from which the Kafka record's headers are built. For any other column, it returns null. */
+  /**
+   * Returns the text of a column from which the Kafka record's headers are built. For any other
+   * column, it returns null.
+   */
   @Override
   public @Nullable String nullableText(Column column) {
     return switch (column) {

@@ -3,7 +3,11 @@ package org.outboxconnect.operations.internal.audit;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 
-/** Holds the outbox rows that the audit compares with Kafka's records. A row is identified by its number, which is its index in primitive arrays. To save memory, only checksums of its payload and headers are kept. */
+/**
+ * Holds the outbox rows that the audit compares with Kafka's records. A row is identified by its
+ * number, which is its index in primitive arrays. To save memory, only checksums of its payload and
+ * headers are kept.
+ */
 final class Rows {
 
   /** The heap that one row needs in this class and {@link Aggregates}, including their indexes. */
@@ -19,7 +23,10 @@ final class Rows {
     WAITING,
     PARKED,
     QUARANTINED,
-    /** The audit has read a Kafka record for this row, and that record was not sent by {@code outboxctl replay}. */
+    /**
+     * The audit has read a Kafka record for this row, and that record was not sent by {@code
+     * outboxctl replay}.
+     */
     ARRIVED,
     REPLAYED,
     DUPLICATED,
@@ -27,7 +34,9 @@ final class Rows {
   }
 
   /**
-   * The checksums of a row or record. The header checksum covers only certain headers. {@link Checksums} stores the lists of their names, and {@code shape} is the number that identifies one such list.
+   * The checksums of a row or record. The header checksum covers only certain headers. {@link
+   * Checksums} stores the lists of their names, and {@code shape} is the number that identifies one
+   * such list.
    */
   record Content(int payload, int headers, short shape) {}
 
@@ -60,7 +69,11 @@ final class Rows {
     highIds[size] = id.getMostSignificantBits();
     lowIds[size] = id.getLeastSignificantBits();
     positions[size] = position;
-    createdSeconds[size] = (int) Math.max(0, createdSecond); // The cast may overflow, so createdMillis() reads this value as unsigned.
+    createdSeconds[size] =
+        (int)
+            Math.max(
+                0, createdSecond); // The cast may overflow, so createdMillis() reads this value as
+    // unsigned.
     aggregates[size] = aggregate;
     payloads[size] = content.payload();
     headers[size] = content.headers();
@@ -120,7 +133,8 @@ final class Rows {
     return isNew;
   }
 
-  @SuppressWarnings("EnumOrdinal") // The ordinals are safe to use, because the bits never leave this class.
+  @SuppressWarnings(
+      "EnumOrdinal") // The ordinals are safe to use, because the bits never leave this class.
   private static byte bit(Flag flag) {
     return (byte) (1 << flag.ordinal());
   }

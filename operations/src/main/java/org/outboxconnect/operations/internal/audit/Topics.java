@@ -22,7 +22,10 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.cli.Progress;
 import org.outboxconnect.operations.internal.server.Kafka;
 
-/** Reads the committed records that the audited topics currently hold. It also notes where Kafka's retention or compaction may have removed records. */
+/**
+ * Reads the committed records that the audited topics currently hold. It also notes where Kafka's
+ * retention or compaction may have removed records.
+ */
 final class Topics {
 
   /** Receives the records of each partition in order. */
@@ -63,7 +66,8 @@ final class Topics {
       if (partitions.isEmpty()) {
         return;
       }
-      // Read up to the high watermarks. The consumer's own end offsets would stop at the first open Kafka transaction, and so hide the committed records that follow it.
+      // Read up to the high watermarks. The consumer's own end offsets would stop at the first open
+      // Kafka transaction, and so hide the committed records that follow it.
       Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
       Map<TopicPartition, Long> starts = offsets(partitions, OffsetSpec.earliest());
       starts.forEach(this::noteStart);

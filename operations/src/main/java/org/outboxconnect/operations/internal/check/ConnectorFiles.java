@@ -13,7 +13,10 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.operations.internal.cli.TextFile;
 
-/** Converts a connector file in any supported format (JSON, properties or Strimzi YAML) into the JSON that {@code ConnectorCheck} reads. */
+/**
+ * Converts a connector file in any supported format (JSON, properties or Strimzi YAML) into the
+ * JSON that {@code ConnectorCheck} reads.
+ */
 final class ConnectorFiles {
 
   private static final Pattern STRIMZI =
@@ -50,7 +53,8 @@ final class ConnectorFiles {
               .map(Map.Entry::getKey)
               .noneMatch(CONNECTOR_KEY.asMatchPredicate());
     } catch (JsonProcessingException invalid) {
-      return false; // Treat invalid JSON as a connector, so that ConnectorCheck reports the position of the error.
+      return false; // Treat invalid JSON as a connector, so that ConnectorCheck reports the
+      // position of the error.
     }
   }
 

@@ -23,7 +23,8 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
- * Reads Strimzi's KafkaConnector resources from a YAML file. It works on the parser's nodes instead of converting them to Java values, because nodes keep numbers as they were written.
+ * Reads Strimzi's KafkaConnector resources from a YAML file. It works on the parser's nodes instead
+ * of converting them to Java values, because nodes keep numbers as they were written.
  */
 final class StrimziFile {
 
@@ -55,7 +56,8 @@ final class StrimziFile {
   }
 
   /**
-   * Collects the KafkaConnector resources in a node, including nested ones. A Kubernetes List has its resources in {@code items}, and an OpenShift Template has them in {@code objects}.
+   * Collects the KafkaConnector resources in a node, including nested ones. A Kubernetes List has
+   * its resources in {@code items}, and an OpenShift Template has them in {@code objects}.
    */
   private void collect(Node resource, List<Node> connectors) {
     visit(1);
@@ -109,14 +111,18 @@ final class StrimziFile {
   }
 
   /**
-   * Converts a resource to connector JSON. It builds the text by hand, so that a key that occurs twice is kept twice, and {@code ConnectorCheck} can report it.
+   * Converts a resource to connector JSON. It builds the text by hand, so that a key that occurs
+   * twice is kept twice, and {@code ConnectorCheck} can report it.
    */
   private String json(Node resource) {
     Optional<Node> spec = child(resource, "spec");
     List<String> members = new ArrayList<>();
     for (NodeTuple entry :
         spec.flatMap(node -> child(node, "config")).map(this::merged).orElse(List.of())) {
-      if (!key(entry).equals("connector.class")) { // Strimzi ignores this key in spec.config, and uses spec.class instead.
+      if (!key(entry)
+          .equals(
+              "connector.class")) { // Strimzi ignores this key in spec.config, and uses spec.class
+        // instead.
         members.add(quoted(key(entry)) + ":" + value(entry.getValueNode()));
       }
     }
@@ -126,7 +132,10 @@ final class StrimziFile {
     return "{\"name\":%s,\"config\":{%s}}".formatted(quoted(name), String.join(",", members));
   }
 
-  /** Returns the entries of a YAML mapping, including those that the merge key {@code <<} adds from other mappings. */
+  /**
+   * Returns the entries of a YAML mapping, including those that the merge key {@code <<} adds from
+   * other mappings.
+   */
   private List<NodeTuple> merged(Node mapping) {
     visit(1 + (int) entries(mapping).count());
     List<NodeTuple> entries =

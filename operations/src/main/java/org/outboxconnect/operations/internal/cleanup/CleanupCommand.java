@@ -89,7 +89,9 @@ public final class CleanupCommand extends Subcommand {
       context.output().flush();
       Thread.sleep(interval.toMillis());
       try {
-        context.disconnect(); // Use a new connection, because the old one may have been dropped during the sleep.
+        context
+            .disconnect(); // Use a new connection, because the old one may have been dropped during
+        // the sleep.
         plan(context, retention).run();
       } catch (SQLException | RuntimeException failure) {
         context.output().error(Failures.explain(failure, context).toLine());

@@ -79,7 +79,9 @@ final class Round {
   }
 
   /**
-   * Sets the output field {@code completed} to the jobs that succeeded. Call it after the plan from {@link #asPlan} has been applied. Applying the plan sets the same field, but lists the failed jobs too, because a job catches its own failure and so looks like a completed step.
+   * Sets the output field {@code completed} to the jobs that succeeded. Call it after the plan from
+   * {@link #asPlan} has been applied. Applying the plan sets the same field, but lists the failed
+   * jobs too, because a job catches its own failure and so looks like a completed step.
    */
   void reportCompleted() {
     output.field("completed", completed);

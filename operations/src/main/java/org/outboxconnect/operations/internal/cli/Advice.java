@@ -11,7 +11,10 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Completes the outboxctl commands that a message suggests to the user. It adds the connection options with which outboxctl was started, such as {@code --url} and {@code --connect}, so that the commands work when pasted. It leaves out passwords, and values that come from the environment.
+ * Completes the outboxctl commands that a message suggests to the user. It adds the connection
+ * options with which outboxctl was started, such as {@code --url} and {@code --connect}, so that
+ * the commands work when pasted. It leaves out passwords, and values that come from the
+ * environment.
  */
 final class Advice {
 
@@ -22,7 +25,10 @@ final class Advice {
   private final RootCommand root;
 
   /**
-   * The database on which the running command works; null until the command first uses it. If the outbox's schema is outside the search path, this database supplies the value for {@code --schema}. The command {@code install} needs that option, whereas the other commands find the schema by themselves.
+   * The database on which the running command works; null until the command first uses it. If the
+   * outbox's schema is outside the search path, this database supplies the value for {@code
+   * --schema}. The command {@code install} needs that option, whereas the other commands find the
+   * schema by themselves.
    */
   @Nullable PostgresDatabase database;
 
@@ -63,7 +69,8 @@ final class Advice {
         options.put("--connect", ConnectClient.withoutLogin(root.connect));
       }
     } catch (IllegalArgumentException | CommandException invalid) {
-      return Map.of(); // An address is invalid, so add no options. The running command reports the invalid address itself.
+      return Map.of(); // An address is invalid, so add no options. The running command reports the
+      // invalid address itself.
     }
     options.compute("--schema", (option, old) -> schema != null ? schema : schemaOfRun());
     options.compute("--connector", (option, old) -> root.connector);

@@ -27,7 +27,8 @@ import org.outboxconnect.storeadmin.StoreUrl;
 public final class Context implements AutoCloseable {
 
   /**
-   * The timeout for stores other than PostgreSQL. It is this long because {@code outboxctl replay} counts the events that it would send again, which can be slow.
+   * The timeout for stores other than PostgreSQL. It is this long because {@code outboxctl replay}
+   * counts the events that it would send again, which can be slow.
    */
   private static final Duration STORE_TIMEOUT = Duration.ofMinutes(2);
 
@@ -86,8 +87,13 @@ public final class Context implements AutoCloseable {
     return database;
   }
 
-  /** Runs one step of a {@link Plan}, and prints a warning if a commit of that step waits for a synchronous standby. */
-  @SuppressWarnings("try") // The try block never refers to "watch", which works in the background until it is closed.
+  /**
+   * Runs one step of a {@link Plan}, and prints a warning if a commit of that step waits for a
+   * synchronous standby.
+   */
+  @SuppressWarnings(
+      "try") // The try block never refers to "watch", which works in the background until it is
+  // closed.
   void runWatched(Plan.Action step) throws Exception {
     if (database == null) {
       step.run();
@@ -113,7 +119,10 @@ public final class Context implements AutoCloseable {
     }
   }
 
-  /** Whether the outbox's schema has been found outside the search path, and the connected database role lacks the USAGE privilege on that schema. */
+  /**
+   * Whether the outbox's schema has been found outside the search path, and the connected database
+   * role lacks the USAGE privilege on that schema.
+   */
   boolean lacksUsage() {
     try {
       String schema = database == null ? null : database.schemaOffPath();
@@ -126,8 +135,8 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Whether the store is PostgreSQL. Without {@code --url}, it is assumed to be PostgreSQL. This is the only place that
-   * decides the kind of store.
+   * Whether the store is PostgreSQL. Without {@code --url}, it is assumed to be PostgreSQL. This is
+   * the only place that decides the kind of store.
    */
   boolean isPostgres() {
     return !StoreUrl.isStoreUrl(url());
@@ -191,7 +200,8 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Returns the connector that {@code --connector} names. Without that option, it returns the connectors that relay the given outbox. That is usually one connector, or one per shard.
+   * Returns the connector that {@code --connector} names. Without that option, it returns the
+   * connectors that relay the given outbox. That is usually one connector, or one per shard.
    */
   public List<Connector> connectorsOf(Outbox outbox) {
     List<Connector> selected = selectedConnectors();
@@ -200,7 +210,10 @@ public final class Context implements AutoCloseable {
         : selected;
   }
 
-  /** Returns the connector that {@code --connector} names, including all of its shards. Without that option, it returns all connectors of the Connect cluster. */
+  /**
+   * Returns the connector that {@code --connector} names, including all of its shards. Without that
+   * option, it returns all connectors of the Connect cluster.
+   */
   public List<Connector> selectedConnectors() {
     List<Connector> all = connect().connectors();
     List<Connector> named =

@@ -17,7 +17,10 @@ import org.postgresql.util.ServerErrorMessage;
 /** Translates the exceptions of libraries into messages and exit codes. */
 public final class Failures {
 
-  /** The system views that our commands and functions read, and to which a DBA may have revoked access. */
+  /**
+   * The system views that our commands and functions read, and to which a DBA may have revoked
+   * access.
+   */
   private static final List<String> SYSTEM_VIEWS =
       List.of(
           "pg_stat_activity",

@@ -29,7 +29,10 @@ public final class Json {
 
   private Json() {}
 
-  /** Converts a value to a JSON tree in which instants and durations keep their Java type, so that {@link Cells} can format them for a terminal. */
+  /**
+   * Converts a value to a JSON tree in which instants and durations keep their Java type, so that
+   * {@link Cells} can format them for a terminal.
+   */
   static JsonNode tree(Object value) {
     return MAPPER.valueToTree(value);
   }

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
- * Prints the results of a command. In table format, they are printed at once. In JSON format, they are collected as the fields of one object, which is printed at the end. In that format, messages are added to the object, and are also printed on standard error.
+ * Prints the results of a command. In table format, they are printed at once. In JSON format, they
+ * are collected as the fields of one object, which is printed at the end. In that format, messages
+ * are added to the object, and are also printed on standard error.
  */
 public final class Output {
 
@@ -35,12 +37,19 @@ public final class Output {
     this.advice = new Advice(root);
   }
 
-  /** Completes the outboxctl commands that a text suggests, so that they work when pasted. It adds the connection options with which outboxctl was started, such as {@code --url}. */
+  /**
+   * Completes the outboxctl commands that a text suggests, so that they work when pasted. It adds
+   * the connection options with which outboxctl was started, such as {@code --url}.
+   */
   public String advice(String text) {
     return advice.complete(text, null);
   }
 
-  /** Completes the outboxctl commands in a text like {@link #advice(String)}, and also adds the given schema as {@code --schema}. Use it if the database has outbox installations in several schemas, and the text is about one of them. */
+  /**
+   * Completes the outboxctl commands in a text like {@link #advice(String)}, and also adds the
+   * given schema as {@code --schema}. Use it if the database has outbox installations in several
+   * schemas, and the text is about one of them.
+   */
   public String advice(String text, @Nullable String schema) {
     return advice.complete(text, schema);
   }
@@ -50,20 +59,29 @@ public final class Output {
     return format == Format.JSON;
   }
 
-  /** Prints a line for people to read. The JSON output contains the line in the array {@code messages}. */
+  /**
+   * Prints a line for people to read. The JSON output contains the line in the array {@code
+   * messages}.
+   */
   public void message(String text) {
     document.withArrayProperty("messages").add(text);
     (isJson() ? terminal.err() : terminal.out()).println(TerminalText.printable(text));
   }
 
-  /** Prints a warning on standard error. The JSON output contains the warning in the array {@code warnings}. */
+  /**
+   * Prints a warning on standard error. The JSON output contains the warning in the array {@code
+   * warnings}.
+   */
   public void warning(String sentences) {
     String text = advice(sentences);
     document.withArrayProperty("warnings").add(text);
     terminal.err().println("Warning: " + TerminalText.printable(text));
   }
 
-  /** Prints an error on standard error. The JSON output contains the last error in the field {@code error}. */
+  /**
+   * Prints an error on standard error. The JSON output contains the last error in the field {@code
+   * error}.
+   */
   public void error(String sentences) {
     String text = advice(sentences);
     document.put("error", text);
@@ -103,7 +121,10 @@ public final class Output {
     }
   }
 
-  /** Prints a document, such as SQL or a configuration, unchanged. In JSON format, the document is printed instead of the JSON object. */
+  /**
+   * Prints a document, such as SQL or a configuration, unchanged. In JSON format, the document is
+   * printed instead of the JSON object.
+   */
   public void verbatim(String text) {
     verbatim = true;
     terminal.out().print(text.endsWith("\n") ? text : text + "\n");

@@ -6,7 +6,9 @@ import java.util.List;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * The changes that a command intends. A command should derive its plan from the current state of the servers. If the command is repeated, even after a crash, it then plans only the changes that are still missing. {@link ChangeOptions#apply} runs the plan.
+ * The changes that a command intends. A command should derive its plan from the current state of
+ * the servers. If the command is repeated, even after a crash, it then plans only the changes that
+ * are still missing. {@link ChangeOptions#apply} runs the plan.
  */
 public final class Plan {
 
@@ -37,7 +39,10 @@ public final class Plan {
     return context;
   }
 
-  /** Sets the search path of the database connection immediately, and appends the same statement to the {@link #script}. */
+  /**
+   * Sets the search path of the database connection immediately, and appends the same statement to
+   * the {@link #script}.
+   */
   public void useSchema(String schema) throws SQLException {
     String sql = "SET search_path = " + Sql.identifier(schema) + ";";
     context.database().executeScript(sql);
@@ -49,7 +54,10 @@ public final class Plan {
     sql(description, statements, () -> Sql.runWithRetries(context, statements));
   }
 
-  /** Adds a change of the database that is made by running {@code action}. The {@code printed} statements are not run. They represent the change in the {@link #script}. */
+  /**
+   * Adds a change of the database that is made by running {@code action}. The {@code printed}
+   * statements are not run. They represent the change in the {@link #script}.
+   */
   public void sql(String description, List<String> printed, Action action) {
     step(description, action);
     script.append("\n-- ").append(description.replaceAll("\\R", " ")).append('\n');

@@ -76,7 +76,10 @@ public abstract class RootCommand {
     this.terminal = terminal;
   }
 
-  /** Returns the value of an option. If the option is not given, it returns the value of the matching environment variable, such as {@code OUTBOXCTL_BOOTSTRAP_SERVER}. */
+  /**
+   * Returns the value of an option. If the option is not given, it returns the value of the
+   * matching environment variable, such as {@code OUTBOXCTL_BOOTSTRAP_SERVER}.
+   */
   Optional<String> valueOf(String option, @Nullable String given) {
     if (given != null && given.isBlank()) {
       throw CommandException.usage(

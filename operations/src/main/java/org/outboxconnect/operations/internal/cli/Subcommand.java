@@ -25,7 +25,8 @@ public abstract class Subcommand implements Callable<Integer> {
   protected abstract ExitCode run(Context context) throws Exception;
 
   /**
-   * Does the work of the command on PostgreSQL; by default, it calls {@link #run}. A command overrides this method if it has additional work on PostgreSQL, which has slots and roles.
+   * Does the work of the command on PostgreSQL; by default, it calls {@link #run}. A command
+   * overrides this method if it has additional work on PostgreSQL, which has slots and roles.
    */
   protected ExitCode runOnPostgres(Context context) throws Exception {
     return run(context);
@@ -57,7 +58,8 @@ public abstract class Subcommand implements Callable<Integer> {
       try {
         return (context.isPostgres() ? runOnPostgres(context) : run(context)).code();
       } catch (Exception failure) {
-        // Report the failure before the context closes its database connection. The hint for a missing privilege names database roles, and their names have to be queried.
+        // Report the failure before the context closes its database connection. The hint for a
+        // missing privilege names database roles, and their names have to be queried.
         return report(failure, context);
       }
     } catch (SQLException | RuntimeException closing) {

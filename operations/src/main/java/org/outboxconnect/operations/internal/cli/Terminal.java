@@ -24,7 +24,9 @@ public record Terminal(
     Clock clock) {
 
   /** Returns the streams, environment variables and clock of this process. */
-  @SuppressWarnings("SystemConsoleNull") // On JDK 22 to 24, System.console() is never null, so even redirected output counts as interactive and gets progress bars.
+  @SuppressWarnings(
+      "SystemConsoleNull") // On JDK 22 to 24, System.console() is never null, so even redirected
+  // output counts as interactive and gets progress bars.
   public static Terminal system() {
     return new Terminal(
         new BufferedReader(new InputStreamReader(System.in, UTF_8)),

@@ -19,8 +19,9 @@ public final class TextFile {
   private TextFile() {}
 
   /**
-   * Reads a text file. It is decoded as UTF-16 if it starts with that encoding's byte order mark, as UTF-8 if it is valid UTF-8, and as Latin-1 in all other cases. Line endings are
-   * converted to line feeds. A hyphen as the path stands for standard input.
+   * Reads a text file. It is decoded as UTF-16 if it starts with that encoding's byte order mark,
+   * as UTF-8 if it is valid UTF-8, and as Latin-1 in all other cases. Line endings are converted to
+   * line feeds. A hyphen as the path stands for standard input.
    *
    * @throws CommandException if the file is unreadable or too large
    */

@@ -17,7 +17,10 @@ record AccessChecks(PostgresDatabase database, Report report, Roles roles) {
       "login.rolcanlogin AND NOT login.rolsuper AND has_database_privilege(login.oid, current_database(), 'CONNECT')";
 
   /**
-   * Finds the outbox group roles that this database shares with another database on the server. A role is shared if it has privileges in the other database, and is one of this installation's roles or inherits from one of them. The query returns the other databases, and the logins that have a shared role and may connect both here and there.
+   * Finds the outbox group roles that this database shares with another database on the server. A
+   * role is shared if it has privileges in the other database, and is one of this installation's
+   * roles or inherits from one of them. The query returns the other databases, and the logins that
+   * have a shared role and may connect both here and there.
    */
   private static final String SHARED =
       """

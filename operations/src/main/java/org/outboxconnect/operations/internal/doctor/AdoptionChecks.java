@@ -4,7 +4,11 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Checks the adopted tables. An adopted table is an application's own outbox table, with a trigger that forwards each insert to a standard outbox. The rules are those that {@code outbox_adopt} applies before it adopts a table. */
+/**
+ * Checks the adopted tables. An adopted table is an application's own outbox table, with a trigger
+ * that forwards each insert to a standard outbox. The rules are those that {@code outbox_adopt}
+ * applies before it adopts a table.
+ */
 record AdoptionChecks(PostgresDatabase database, Report report) {
 
   private static final String FINDINGS =

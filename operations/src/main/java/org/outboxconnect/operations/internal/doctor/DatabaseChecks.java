@@ -28,7 +28,9 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Runs the checks that apply to every store, and the PostgreSQL checks of slots, grants and adopted tables. An adopted table is an application's own outbox table whose inserts a trigger forwards to a standard outbox.
+ * Runs the checks that apply to every store, and the PostgreSQL checks of slots, grants and adopted
+ * tables. An adopted table is an application's own outbox table whose inserts a trigger forwards to
+ * a standard outbox.
  */
 final class DatabaseChecks {
 
@@ -78,9 +80,14 @@ final class DatabaseChecks {
     }
     new PostgresAdmin(database).requireOneOwner();
     HardeningChecks hardening = new HardeningChecks(database, report);
-    hardening.systemViews(); // Check access to the system views first, because the other checks can fail if that access is missing.
+    hardening
+        .systemViews(); // Check access to the system views first, because the other checks can fail
+    // if that access is missing.
     List<Outbox> outboxes = Registry.all(database);
-    if (database.locate("outbox_bookmarks").isPresent()) { // These checks need the function outbox_installed_objects(). Every schema version with the table outbox_bookmarks has it.
+    if (database
+        .locate("outbox_bookmarks")
+        .isPresent()) { // These checks need the function outbox_installed_objects(). Every schema
+      // version with the table outbox_bookmarks has it.
       List<String> tables = outboxes.stream().map(Outbox::table).toList();
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
@@ -159,7 +166,8 @@ final class DatabaseChecks {
     }
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
-        // Without --production, report a standby that blocks commits only as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
+        // Without --production, report a standby that blocks commits only as advice, which does not
+        // affect the exit code. This keeps the exit code compatible with earlier releases.
         findings.remove(found);
         report.adviseOfAlert(found);
       }
@@ -168,7 +176,8 @@ final class DatabaseChecks {
   }
 
   /**
-   * Returns the selected connectors, or an empty list if the request to Kafka Connect fails. Doctor reports that failure later, when it checks Kafka Connect.
+   * Returns the selected connectors, or an empty list if the request to Kafka Connect fails. Doctor
+   * reports that failure later, when it checks Kafka Connect.
    */
   private List<Connector> connectorsIfReachable() {
     try {
@@ -194,7 +203,9 @@ final class DatabaseChecks {
     if (!monitor.failure().isEmpty()) {
       report.unchecked("The one-table setup", monitor.failure());
     }
-    // If the database also has an inbox, report the findings of a one-table outbox only as advice. This keeps the exit code compatible with earlier releases, which overlooked the outbox in such a database and exited with 0.
+    // If the database also has an inbox, report the findings of a one-table outbox only as advice.
+    // This keeps the exit code compatible with earlier releases, which overlooked the outbox in
+    // such a database and exited with 0.
     boolean isAdvice = context.store().inbox().isInstalled();
     for (Finding found : monitor.beyond(oneTable, List.of())) {
       if (isAdvice) {
@@ -249,8 +260,9 @@ final class DatabaseChecks {
   }
 
   /**
-   * Reports the slots that cannot be spilled. It also reports the slots that no run of {@code outboxctl spill} has checked in the last hour, which suggests that the command is not scheduled. It
-   * skips an outbox with an error, because a broken slot has its own finding.
+   * Reports the slots that cannot be spilled. It also reports the slots that no run of {@code
+   * outboxctl spill} has checked in the last hour, which suggests that the command is not
+   * scheduled. It skips an outbox with an error, because a broken slot has its own finding.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
     String[] slots =
@@ -299,7 +311,8 @@ final class DatabaseChecks {
 
   /**
    * Recommends a safety copy of every event if the server can invalidate the slot. This is only
-   * advice, even with {@code --production}, so that a setup that passes the doctor of an earlier release still gets the exit code 0.
+   * advice, even with {@code --production}, so that a setup that passes the doctor of an earlier
+   * release still gets the exit code 0.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {

@@ -14,7 +14,9 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Compares the settings of Debezium's {@code PostgresConnector} with the database. Our own connector, {@code OutboxCdcSource}, does not need these checks, because it compares its settings with the database itself.
+ * Compares the settings of Debezium's {@code PostgresConnector} with the database. Our own
+ * connector, {@code OutboxCdcSource}, does not need these checks, because it compares its settings
+ * with the database itself.
  */
 final class DebeziumChecks {
 
@@ -113,7 +115,8 @@ final class DebeziumChecks {
   }
 
   /**
-   * Reports a login role that lacks REPLICATION. It does not report a member of a role whose name contains "replication" or "superuser", because managed services grant replication through a
+   * Reports a login role that lacks REPLICATION. It does not report a member of a role whose name
+   * contains "replication" or "superuser", because managed services grant replication through a
    * role of their own.
    */
   private void role() throws SQLException {

@@ -127,7 +127,9 @@ public final class DoctorCommand extends Subcommand {
   }
 
   /**
-   * Applies the monitor's rules, and adds the problems that doctor's own checks have not found. They are reported as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
+   * Applies the monitor's rules, and adds the problems that doctor's own checks have not found.
+   * They are reported as advice, which does not affect the exit code. This keeps the exit code
+   * compatible with earlier releases.
    */
   private void advise(Context context, Report report, List<String> tables) {
     if (tables.isEmpty()) {

@@ -26,7 +26,10 @@ final class GrantChecks {
                      AND starts_with(prosrc, '-- Made by outbox_create') AND NOT has_function_privilege(role, pg_proc.oid, 'EXECUTE')) END
       """;
 
-  /** Lists the members of a role that do not inherit its privileges. It leaves out members with the ADMIN OPTION, because an administrator is a member only in order to grant the role to others. */
+  /**
+   * Lists the members of a role that do not inherit its privileges. It leaves out members with the
+   * ADMIN OPTION, because an administrator is a member only in order to grant the role to others.
+   */
   private static final String NOT_INHERITING =
       """
       SELECT DISTINCT member::regrole::text FROM pg_auth_members
@@ -56,7 +59,8 @@ final class GrantChecks {
 
   void run(List<Outbox> outboxes) throws Exception {
     if (hasRoles && roles.haveLostOwnership(database)) {
-      // The installation's objects are not owned by its owner role. Report only that. In this state, the other checks would mistake the installation's own roles for unrelated roles.
+      // The installation's objects are not owned by its owner role. Report only that. In this
+      // state, the other checks would mistake the installation's own roles for unrelated roles.
       report.warn(
           "grants-unrelated",
           database.url().database(),
@@ -75,7 +79,8 @@ final class GrantChecks {
               roles.name("writer"),
               state.table());
       if (!hasRoles && state.isPolled()) {
-        // A polled outbox without group roles is not an error, because an application with the embedded relay installs its outbox in that way.
+        // A polled outbox without group roles is not an error, because an application with the
+        // embedded relay installs its outbox in that way.
         report.unchecked(
             "Grants on " + state.table(),
             "it has no outbox roles, so only its owner can write and relay it.");
@@ -107,7 +112,8 @@ final class GrantChecks {
 
   private void writersWithoutInheritance() throws SQLException {
     String writer = roles.name("writer");
-    // From PostgreSQL 16 on, INHERIT is a setting of each grant. In older versions, it is an attribute of the member role.
+    // From PostgreSQL 16 on, INHERIT is a setting of each grant. In older versions, it is an
+    // attribute of the member role.
     boolean isPerGrant = database.number("SHOW server_version_num") >= 160_000;
     for (String member : database.query(NOT_INHERITING, row -> row.getString(1), writer)) {
       report.advise(
@@ -133,9 +139,12 @@ final class GrantChecks {
         if (warning instanceof PSQLWarning sent && sent.getServerErrorMessage() != null) {
           String revoke = String.valueOf(sent.getServerErrorMessage().getHint());
           if (!hasRoles && revoke.matches(ONLY_STATUS)) {
-            continue; // Accept a direct grant on outbox_read_status(). This installation has no group role outbox_monitor, so the monitor's login needs that grant.
+            continue; // Accept a direct grant on outbox_read_status(). This installation has no
+            // group role outbox_monitor, so the monitor's login needs that grant.
           }
-          // If the server suggests a REVOKE from PUBLIC, recommend outboxctl install instead. After pg_restore --no-acl, PUBLIC may execute every function, and a REVOKE that lists them all would be too long.
+          // If the server suggests a REVOKE from PUBLIC, recommend outboxctl install instead. After
+          // pg_restore --no-acl, PUBLIC may execute every function, and a REVOKE that lists them
+          // all would be too long.
           String fix =
               revoke.endsWith(" FROM PUBLIC CASCADE;")
                   ? "run `outboxctl install`"

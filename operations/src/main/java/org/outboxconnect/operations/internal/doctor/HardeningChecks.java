@@ -4,10 +4,17 @@ import java.sql.SQLException;
 import java.util.List;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 
-/** Checks for two restrictions with which a DBA can break the outbox or the inbox: revoked privileges on system views, and row-level security on our tables. */
+/**
+ * Checks for two restrictions with which a DBA can break the outbox or the inbox: revoked
+ * privileges on system views, and row-level security on our tables.
+ */
 record HardeningChecks(PostgresDatabase database, Report report) {
 
-  /** Builds a GRANT statement for each system view or function that the outbox's owner role or relay role may not use. The owner needs them because our functions run with its privileges. The relay needs them because its login queries some of the views directly. */
+  /**
+   * Builds a GRANT statement for each system view or function that the outbox's owner role or relay
+   * role may not use. The owner needs them because our functions run with its privileges. The relay
+   * needs them because its login queries some of the views directly.
+   */
   private static final String MISSING_GRANTS =
       """
       SELECT format('GRANT %s %s TO %s', privilege, object, string_agg(role.oid::regrole::text, ', ' ORDER BY rolname))
@@ -25,7 +32,11 @@ record HardeningChecks(PostgresDatabase database, Report report) {
       WHERE registry.oid = 'outbox_registry'::regclass GROUP BY privilege, object ORDER BY 1
       """;
 
-  /** Builds a statement that disables row-level security for each of our tables that has it enabled without a policy. Roles other than the owner read these tables directly, and would see no rows. A table with a policy is left out, because the DBA may have intended that restriction. */
+  /**
+   * Builds a statement that disables row-level security for each of our tables that has it enabled
+   * without a policy. Roles other than the owner read these tables directly, and would see no rows.
+   * A table with a policy is left out, because the DBA may have intended that restriction.
+   */
   private static final String WITHOUT_POLICY =
       """
       SELECT format('ALTER TABLE %s.%I DISABLE ROW LEVEL SECURITY', relnamespace::regnamespace, relname) FROM pg_class

@@ -91,10 +91,12 @@ final class InboxChecks {
         "Pruning after %s could let an event be applied twice, so outboxctl cleanup refuses, and the inbox grows"
             .formatted(keep);
     switch (reason.kind()) {
-      case OFFSETS_EXPIRE -> {} // Report nothing. In this check, the reason OFFSETS_EXPIRE always comes together with OFFSETS_SET_BACK, which is reported below.
+      case OFFSETS_EXPIRE -> {} // Report nothing. In this check, the reason OFFSETS_EXPIRE always
+      // comes together with OFFSETS_SET_BACK, which is reported below.
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
           report.unchecked("Inbox pruning", reason.problem());
-      // Replace the hint of InboxPruner, which names methods of its Java builder, with a hint that names command-line options.
+      // Replace the hint of InboxPruner, which names methods of its Java builder, with a hint that
+      // names command-line options.
       case OFFSETS_SET_BACK ->
           report.warn(
               "inbox-retention",

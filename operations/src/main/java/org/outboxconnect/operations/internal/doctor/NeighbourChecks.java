@@ -25,13 +25,16 @@ final class NeighbourChecks {
       "SELECT slot_name FROM pg_replication_slots WHERE database = current_database() AND NOT temporary AND slot_name <> ALL (?::text[]) ORDER BY 1";
 
   /**
-   * Lists the tables of a publication. A publication of all tables, or of a whole schema, automatically includes our tables.
+   * Lists the tables of a publication. A publication of all tables, or of a whole schema,
+   * automatically includes our tables.
    */
   private static final String PUBLISHED_TABLES =
       "SELECT schemaname || '.' || tablename FROM pg_publication_tables WHERE pubname = ?::name ORDER BY 1";
 
   /**
-   * Tells whether a pgoutput slot has no reader at the moment. That can indicate a failing logical replication subscriber, because such a subscriber reconnects every five seconds and stays connected only for a moment.
+   * Tells whether a pgoutput slot has no reader at the moment. That can indicate a failing logical
+   * replication subscriber, because such a subscriber reconnects every five seconds and stays
+   * connected only for a moment.
    */
   private static final String IS_UNREAD =
       "SELECT NOT active FROM pg_replication_slots WHERE slot_name = ? AND plugin = 'pgoutput'";
@@ -91,7 +94,10 @@ final class NeighbourChecks {
         connector.model().database(), context.database().url().database());
   }
 
-  /** Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit such messages, and so does the heartbeat query in some released presets. */
+  /**
+   * Returns the prefixes of the logical decoding messages that the outboxes produce. Writers emit
+   * such messages, and so does the heartbeat query in some released presets.
+   */
   private static List<String> messagePrefixes(List<Outbox> outboxes, List<Relay> relays) {
     Stream<String> heartbeats =
         relays.stream()

@@ -23,7 +23,8 @@ record ProductionChecks(Context context, Report report) {
 
   /**
    * Tells whether a standby is connected. A WAL archiver does not count, because it replays
-   * nothing. If the connected role is not a member of pg_monitor, PostgreSQL hides the replay position, and an archiver can be recognized only by its application name.
+   * nothing. If the connected role is not a member of pg_monitor, PostgreSQL hides the replay
+   * position, and an archiver can be recognized only by its application name.
    */
   static final String HAS_STANDBY =
       """
@@ -125,7 +126,8 @@ record ProductionChecks(Context context, Report report) {
             "Every client can read, write and delete events",
             "set authorizer.class.name, and " + step(2));
       } else if (!(e.getCause() instanceof AuthorizationException)) {
-        // Rethrow every failure except a denied request. A denial is fine, because it proves that the brokers have an authorizer.
+        // Rethrow every failure except a denied request. A denial is fine, because it proves that
+        // the brokers have an authorizer.
         throw e;
       }
     }
@@ -170,7 +172,8 @@ record ProductionChecks(Context context, Report report) {
       try {
         members = answer.get().members().stream().map(MemberDescription::clientId).toList();
       } catch (ExecutionException hidden) {
-        continue; // Skip a group that cannot be described. If it is the group of this Connect cluster, the end of this method reports the number of workers as unchecked.
+        continue; // Skip a group that cannot be described. If it is the group of this Connect
+        // cluster, the end of this method reports the number of workers as unchecked.
       }
       if (members.equals(List.of(client))) {
         report.warn(

@@ -6,7 +6,10 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Outbox;
 
 /**
- * Reports the findings whose fix changes the format of the records. If the relay serves an adopted table, they are only advice, because that table's existing consumers depend on the format. An adopted table is an application's own outbox table whose inserts a trigger forwards to a standard outbox.
+ * Reports the findings whose fix changes the format of the records. If the relay serves an adopted
+ * table, they are only advice, because that table's existing consumers depend on the format. An
+ * adopted table is an application's own outbox table whose inserts a trigger forwards to a standard
+ * outbox.
  */
 record RecordFormat(Context context, Report report, Relay relay) {
 
@@ -21,7 +24,9 @@ record RecordFormat(Context context, Report report, Relay relay) {
     return switch (finding.rule()) {
       case "payload-expansion", "payload-quoted", "key-converter", "headers-quoted" -> true;
       case "converter-of-worker" -> true;
-      // If the converter is StringConverter or OutboxConverter, the finding stays an ordinary finding. These converters are reported only if they turn a structured value into Struct{…} text, which is always a mistake.
+      // If the converter is StringConverter or OutboxConverter, the finding stays an ordinary
+      // finding. These converters are reported only if they turn a structured value into Struct{…}
+      // text, which is always a mistake.
       case "value-converter" ->
           !relay
               .connector()

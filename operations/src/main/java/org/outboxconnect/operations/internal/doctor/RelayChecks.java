@@ -19,7 +19,10 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.server.Connector;
 import org.outboxconnect.operations.internal.server.Outbox;
 
-/** Finds the connector of each outbox. It checks the connector's state and settings, and compares them with the registry. */
+/**
+ * Finds the connector of each outbox. It checks the connector's state and settings, and compares
+ * them with the registry.
+ */
 final class RelayChecks {
 
   private static final Set<String> NOT_ABOUT_DELIVERY =
@@ -71,7 +74,9 @@ final class RelayChecks {
   private List<Connector> connectorsOf(Outbox state, List<Connector> candidates)
       throws SQLException {
 
-    // Count a CDC connector only if the outbox table is in its publication or needs a slot. A matching slot name is not enough: every outbox has a slot name, even if it uses no slot, and that name may belong to the connector of another outbox.
+    // Count a CDC connector only if the outbox table is in its publication or needs a slot. A
+    // matching slot name is not enough: every outbox has a slot name, even if it uses no slot, and
+    // that name may belong to the connector of another outbox.
     List<Connector> found =
         Connector.relaying(state, context.database().url(), candidates).stream()
             .filter(
@@ -113,7 +118,9 @@ final class RelayChecks {
     Set<String> reported = new HashSet<>();
     RecordFormat format = new RecordFormat(context, report, relay);
     for (Finding finding : ConnectorCheck.check(Relay.json(connector))) {
-      // If the outboxes are known, drop ConnectorCheck's warning that a table filter may exclude the outbox. ConnectorCheck does not see the database, so it has to guess the outbox's name. The checks below validate the filters against the actual outboxes.
+      // If the outboxes are known, drop ConnectorCheck's warning that a table filter may exclude
+      // the outbox. ConnectorCheck does not see the database, so it has to guess the outbox's name.
+      // The checks below validate the filters against the actual outboxes.
       boolean isGuess =
           finding.rule().equals("outbox-filtered")
               && finding.severity() == Severity.WARNING

@@ -21,7 +21,10 @@ import org.outboxconnect.operations.internal.cli.Output;
 import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** Collects and prints the findings of {@code outboxctl doctor}, and the list of what it could not check. */
+/**
+ * Collects and prints the findings of {@code outboxctl doctor}, and the list of what it could not
+ * check.
+ */
 final class Report {
 
   /** A part of the diagnosis. */
@@ -50,7 +53,8 @@ final class Report {
   }
 
   /**
-   * The name of the rule for parked events on stores other than PostgreSQL. It differs from the rule's name on PostgreSQL, and is kept because released versions use it.
+   * The name of the rule for parked events on stores other than PostgreSQL. It differs from the
+   * rule's name on PostgreSQL, and is kept because released versions use it.
    */
   static final String EVENTS_PARKED = "events-parked";
 
@@ -131,7 +135,10 @@ final class Report {
     ruleOfAdvice.put(text, rule);
   }
 
-  /** Adds advice about a condition for which the monitor raises an alert. If there are no findings, the report's closing summary names the rule of this advice. */
+  /**
+   * Adds advice about a condition for which the monitor raises an alert. If there are no findings,
+   * the report's closing summary names the rule of this advice.
+   */
   void adviseOfAlert(org.outboxconnect.storeadmin.Finding found) {
     advise(found.rule(), found.subject() + ": " + found.message());
     alerts.add(found.rule());
@@ -175,13 +182,19 @@ final class Report {
   }
 
   /**
-   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These rules need the history that only the monitor has. They are reported separately from the other omitted checks, because no option or privilege lets this command check them.
+   * Notes that the rules about trends, such as a slot that is filling up, were not checked. These
+   * rules need the history that only the monitor has. They are reported separately from the other
+   * omitted checks, because no option or privilege lets this command check them.
    */
   void omitTrends() {
     hasTrends = true;
   }
 
-  /** Runs the check of one server if the user has given its address. Without the address, the server is listed as not checked, with the option to add. Returns whether the check ran without an exception. */
+  /**
+   * Runs the check of one server if the user has given its address. Without the address, the server
+   * is listed as not checked, with the option to add. Returns whether the check ran without an
+   * exception.
+   */
   boolean server(String name, boolean given, String option, Check check) {
     if (!given) {
       unchecked(name, "add " + option + ".");

@@ -14,7 +14,9 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
 /**
- * Lists the rules of {@code doctor}, which are in the resource {@code rules.txt}. It also validates the rule names in {@code --ignore}, which can include the rules of {@code outboxctl config check}.
+ * Lists the rules of {@code doctor}, which are in the resource {@code rules.txt}. It also validates
+ * the rule names in {@code --ignore}, which can include the rules of {@code outboxctl config
+ * check}.
  */
 final class RuleList {
 

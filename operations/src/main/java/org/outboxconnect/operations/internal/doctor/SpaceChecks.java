@@ -11,7 +11,9 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 record SpaceChecks(PostgresDatabase database, Report report) {
 
   /**
-   * Finds those of our tables that are mostly empty. A table counts if it, or its TOAST table, is larger than 32 MB and vacuum has counted at most one row for every ten pages. At least nine tenths of the pages must then be empty.
+   * Finds those of our tables that are mostly empty. A table counts if it, or its TOAST table, is
+   * larger than 32 MB and vacuum has counted at most one row for every ten pages. At least nine
+   * tenths of the pages must then be empty.
    */
   private static final String MOSTLY_EMPTY =
       """

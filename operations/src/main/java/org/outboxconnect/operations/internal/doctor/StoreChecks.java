@@ -15,7 +15,8 @@ final class StoreChecks {
   private StoreChecks() {}
 
   /**
-   * Runs the checks, and passes on each finding at once. If a check throws, the caller therefore still has the earlier findings, which often show why that check has failed.
+   * Runs the checks, and passes on each finding at once. If a check throws, the caller therefore
+   * still has the earlier findings, which often show why that check has failed.
    */
   static void run(StoreAdmin store, Consumer<Finding> findings) {
     store.check().forEach(findings);
@@ -35,13 +36,18 @@ final class StoreChecks {
   }
 
   /**
-   * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the exit code, because events are still delivered with an earlier schema version. Delivery has to work in that state during every upgrade.
+   * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
+   * exit code, because events are still delivered with an earlier schema version. Delivery has to
+   * work in that state during every upgrade.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {
       return;
     }
-    if (store instanceof PostgresAdmin postgres) { // On PostgreSQL, all outboxes of an installation share one schema version.
+    if (store
+        instanceof
+        PostgresAdmin
+            postgres) { // On PostgreSQL, all outboxes of an installation share one schema version.
       if (postgres.isOutdated()) {
         adviseUpgrade(report, "the outbox", "");
       }

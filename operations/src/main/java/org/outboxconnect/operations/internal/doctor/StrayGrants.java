@@ -6,14 +6,18 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Roles;
 
 /**
- * Finds roles that were probably granted the wrong outbox role. A shared role, such as {@code outbox_writer}, exists once for the whole server, whereas an installation's own roles have a suffix, as in {@code outbox_writer_shop}. A grant is reported if the member seems to be meant for one outbox, but the shared role gives it access to the outbox of another database instead.
+ * Finds roles that were probably granted the wrong outbox role. A shared role, such as {@code
+ * outbox_writer}, exists once for the whole server, whereas an installation's own roles have a
+ * suffix, as in {@code outbox_writer_shop}. A grant is reported if the member seems to be meant for
+ * one outbox, but the shared role gives it access to the outbox of another database instead.
  */
 record StrayGrants(PostgresDatabase database, Report report, Roles roles) {
 
   /**
    * Finds the memberships that seem to be meant for another outbox. A membership applies to the
    * whole server, so only the member's objects, privileges and sessions show which database it
-   * uses. The CONNECT privilege does not count as such a sign, because it is often granted to every login.
+   * uses. The CONNECT privilege does not count as such a sign, because it is often granted to every
+   * login.
    */
   private static final String STRAY =
       """

@@ -36,7 +36,11 @@ final class TopicChecks {
   private static final long DEFAULT_LIMIT =
       Long.parseLong(String.valueOf(new OutboxGuard<>().config().defaultValues().get(LIMIT)));
 
-  /** The number of bytes that Kafka's record batch adds to an event. The relay does not count them when it checks an event's size, so a topic's limit must exceed the relay's limit by at least this much. */
+  /**
+   * The number of bytes that Kafka's record batch adds to an event. The relay does not count them
+   * when it checks an event's size, so a topic's limit must exceed the relay's limit by at least
+   * this much.
+   */
   private static final long OVERHEAD = 4_096;
 
   /** A topic with its effective settings. */
@@ -141,7 +145,10 @@ final class TopicChecks {
     topics.removeIf(TopicChecks::isTestTopic);
     topics.remove(connector.model().heartbeatTopic());
     topics.removeIf(
-        topic -> topic.startsWith("__debezium-heartbeat.")); // Also ignore heartbeat topics that the connector used under an earlier topic.prefix.
+        topic ->
+            topic.startsWith(
+                "__debezium-heartbeat.")); // Also ignore heartbeat topics that the connector used
+    // under an earlier topic.prefix.
     topics.stream()
         .filter(topic -> !existing.contains(topic))
         .forEach(
@@ -233,7 +240,10 @@ final class TopicChecks {
   }
 
   /**
-   * Checks the size limit of a topic that is listed in {@code explicit.topics}, which holds the topics that an application may name itself when it writes an event. Unlike {@link #checkDerived}, this check only warns, and accepts any cleanup policy. The application has chosen the topic's settings, and its own producer complied with them before it used the outbox.
+   * Checks the size limit of a topic that is listed in {@code explicit.topics}, which holds the
+   * topics that an application may name itself when it writes an event. Unlike {@link
+   * #checkDerived}, this check only warns, and accepts any cleanup policy. The application has
+   * chosen the topic's settings, and its own producer complied with them before it used the outbox.
    */
   private void checkListed(Relay relay, Topic topic, long largest) {
     if (topic.number("max.message.bytes") < largest + OVERHEAD) {

@@ -9,12 +9,16 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
- * Finds write functions that differ from what the schema would generate now. A migration does not regenerate the write functions if another role owns their outbox, or if one of the user's own functions has the name of a write function.
+ * Finds write functions that differ from what the schema would generate now. A migration does not
+ * regenerate the write functions if another role owns their outbox, or if one of the user's own
+ * functions has the name of a write function.
  */
 record WriterChecks(PostgresDatabase database, Report report) {
 
   /**
-   * Generates the write functions of an outbox. The generator runs DDL only for a function that would change. In a read-only transaction, this query therefore fails if and only if a write function is outdated.
+   * Generates the write functions of an outbox. The generator runs DDL only for a function that
+   * would change. In a read-only transaction, this query therefore fails if and only if a write
+   * function is outdated.
    */
   private static final String GENERATE =
       "SELECT outbox_generate_writers(entry) FROM outbox_registry AS entry WHERE outbox_table = ?::regclass AND outbox_is_outbox(outbox_table)";
@@ -25,7 +29,9 @@ record WriterChecks(PostgresDatabase database, Report report) {
 
   void run(List<Outbox> outboxes) throws SQLException {
     if (new PostgresAdmin(database).isOutdated()) {
-      return; // Skip the check for an outdated schema. The upgrade regenerates the write functions anyway. Also, an older generator always runs DDL, so the check would report every outbox.
+      return; // Skip the check for an outdated schema. The upgrade regenerates the write functions
+      // anyway. Also, an older generator always runs DDL, so the check would report every
+      // outbox.
     }
     for (String outbox : outboxes.stream().map(Outbox::table).toList()) {
       try {

@@ -14,7 +14,11 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
-/** The options of {@code install} that become a call of {@code outbox_adopt}. That procedure adopts an application's own outbox table: it adds a trigger that forwards each insert to a standard outbox. The relay that has published the application's table so far is called the previous relay. */
+/**
+ * The options of {@code install} that become a call of {@code outbox_adopt}. That procedure adopts
+ * an application's own outbox table: it adds a trigger that forwards each insert to a standard
+ * outbox. The relay that has published the application's table so far is called the previous relay.
+ */
 final class Adoption {
 
   private static final List<String> ARGUMENTS =
@@ -56,7 +60,10 @@ final class Adoption {
           "An argument of outbox_adopt, such as aggregate_type=order, \"waiting=state = 'pending'\" or slot_name=debezium.")
   private Map<String, String> arguments = new LinkedHashMap<>();
 
-  /** Checks the options, and adds the schema to the table's name. This must happen before the command replaces the user's search path, which decides what an unqualified name means. */
+  /**
+   * Checks the options, and adds the schema to the table's name. This must happen before the
+   * command replaces the user's search path, which decides what an unqualified name means.
+   */
   void resolve(PostgresDatabase database) throws SQLException {
     if (!ARGUMENTS.containsAll(arguments.keySet()) || (table == null && !arguments.isEmpty())) {
       throw CommandException.usage(
@@ -86,7 +93,8 @@ final class Adoption {
   }
 
   /**
-   * Returns a copy of the outbox that has the names of the previous relay's slot and publication. An outbox that has no slot yet takes over that slot and that publication.
+   * Returns a copy of the outbox that has the names of the previous relay's slot and publication.
+   * An outbox that has no slot yet takes over that slot and that publication.
    */
   Outbox slotNames(PostgresDatabase database, Outbox outbox) throws SQLException {
     String slot = requireNonNull(arguments.get("slot_name"));
@@ -112,7 +120,8 @@ final class Adoption {
   }
 
   /**
-   * Tries the adoption as a dry run, in a transaction that is rolled back. The database either refuses the adoption, or describes it in notices and warnings, which are added to the plan.
+   * Tries the adoption as a dry run, in a transaction that is rolled back. The database either
+   * refuses the adoption, or describes it in notices and warnings, which are added to the plan.
    *
    * @param preparation the earlier steps of the plan that the adoption needs
    */
@@ -155,7 +164,8 @@ final class Adoption {
   }
 
   /**
-   * Returns the SQL type to which an argument is cast. Without the cast, PostgreSQL could choose an overload of {@code outbox_adopt} that another role has created.
+   * Returns the SQL type to which an argument is cast. Without the cast, PostgreSQL could choose an
+   * overload of {@code outbox_adopt} that another role has created.
    */
   private static String typeOf(String parameter) {
     return switch (parameter) {

@@ -11,7 +11,11 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 import picocli.CommandLine.Option;
 
-/** The options of {@code uninstall} that become a call of {@code outbox_end_adoption}. That function undoes an {@link Adoption}, so that the inserts into an application's own outbox table stop being forwarded to a standard outbox. */
+/**
+ * The options of {@code uninstall} that become a call of {@code outbox_end_adoption}. That function
+ * undoes an {@link Adoption}, so that the inserts into an application's own outbox table stop being
+ * forwarded to a standard outbox.
+ */
 final class AdoptionEnd {
 
   @Option(
@@ -29,7 +33,10 @@ final class AdoptionEnd {
           "With --adopt: a SET list that marks the forwarded rows for the previous relay, such as \"state = 'sent'\".")
   private @Nullable String mark;
 
-  /** Checks the options, and adds the schema to the table's name. This must happen before the command replaces the user's search path, which decides what an unqualified name means. */
+  /**
+   * Checks the options, and adds the schema to the table's name. This must happen before the
+   * command replaces the user's search path, which decides what an unqualified name means.
+   */
   void resolve(PostgresDatabase database, boolean hasOtherOptions) throws SQLException {
     if (table == null && mark != null) {
       throw CommandException.usage("--mark needs --adopt", "add --adopt TABLE");

@@ -15,7 +15,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.operations.internal.server.Tables;
 
 /**
- * Keeps the backups of a database working. A role that runs {@code pg_dump} must be able to read our tables, but that also reveals the events' payloads. {@code install} therefore grants read access only to the database's owner, and only if that role writes all the events. For other roles it prints the GRANT statement instead of running it.
+ * Keeps the backups of a database working. A role that runs {@code pg_dump} must be able to read
+ * our tables, but that also reveals the events' payloads. {@code install} therefore grants read
+ * access only to the database's owner, and only if that role writes all the events. For other roles
+ * it prints the GRANT statement instead of running it.
  */
 final class Backups {
 
@@ -36,7 +39,8 @@ final class Backups {
   private final Set<String> warnings = new HashSet<>();
 
   /**
-   * Reads which roles can dump the database now, and warns about those whose dumps already fail because they cannot read the tables that an earlier {@code install} has created.
+   * Reads which roles can dump the database now, and warns about those whose dumps already fail
+   * because they cannot read the tables that an earlier {@code install} has created.
    */
   Backups(Plan plan) throws SQLException {
     this.plan = plan;
@@ -61,7 +65,9 @@ final class Backups {
    */
   void planOutbox(Migrations outbox, Roles roles, Set<String> writers) throws SQLException {
     boolean isNew = outbox.installed() == 0;
-    // The first installation on a server grants its new roles to the server-wide roles, such as outbox_writer. Those roles can have members before the installation exists, and such members then become writers. In that case, look for writers among them too.
+    // The first installation on a server grants its new roles to the server-wide roles, such as
+    // outbox_writer. Those roles can have members before the installation exists, and such members
+    // then become writers. In that case, look for writers among them too.
     List<Roles> groups =
         isNew && Roles.isFirst(database) ? List.of(roles, Roles.SHARED) : List.of(roles);
     boolean hasOtherWriters =

@@ -78,11 +78,14 @@ final class CopySetup {
   }
 
   /**
-   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If other logical slots exist, they would also retain the additional WAL of the copies. In that case, it only prints a recommendation and plans no step.
+   * Plans safety copies of every event for a new outbox whose slot the server can invalidate. If
+   * other logical slots exist, they would also retain the additional WAL of the copies. In that
+   * case, it only prints a recommendation and plans no step.
    */
   void planNewOutbox(Adoption adoption) throws SQLException {
     String table = target.planned().table();
-    // Count an existing slot as this outbox's own only if --adopt takes it over from the previous relay. In any other case, an existing slot with the planned name also serves another outbox.
+    // Count an existing slot as this outbox's own only if --adopt takes it over from the previous
+    // relay. In any other case, an existing slot with the planned name also serves another outbox.
     CopyAdvice advice =
         CopyAdvice.of(database, table, adoption.hasSlot() ? target.planned().slots() : List.of());
     if (advice == null || mayHaveCopySetting(table)) {
@@ -100,7 +103,9 @@ final class CopySetup {
   }
 
   /**
-   * Whether the outbox has, or might have, a {@code --copy-after} setting other than the default. The result is also true if the connected role may not read the setting, which can happen when that role only prints the script with {@code --print-sql}.
+   * Whether the outbox has, or might have, a {@code --copy-after} setting other than the default.
+   * The result is also true if the connected role may not read the setting, which can happen when
+   * that role only prints the script with {@code --print-sql}.
    */
   private boolean mayHaveCopySetting(String table) throws SQLException {
     return migrations.installed() >= COPIES_VERSION

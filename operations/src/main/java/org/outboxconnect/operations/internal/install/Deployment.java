@@ -76,7 +76,9 @@ final class Deployment {
   }
 
   /**
-   * Selects the connectors that count as this outbox's existing relay. A connector is unconfirmed if its settings fit this outbox but could also refer to another database; see {@link Readers}. Such a connector counts only if something actually reads this outbox, and it is never changed.
+   * Selects the connectors that count as this outbox's existing relay. A connector is unconfirmed
+   * if its settings fit this outbox but could also refer to another database; see {@link Readers}.
+   * Such a connector counts only if something actually reads this outbox, and it is never changed.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -198,7 +200,10 @@ final class Deployment {
       password = rereadsSecret ? password : given;
       changes.put(PASSWORD, password);
     } else if (takesLeftoverSlot() && !ConnectorModel.isReference(user)) {
-      login.plan(user, null); // The connector remains from an installation whose schema was dropped. The new installation can have different group roles, so plan the login's grants again.
+      login.plan(
+          user,
+          null); // The connector remains from an installation whose schema was dropped. The new
+      // installation can have different group roles, so plan the login's grants again.
     }
     current.settings().entrySet().stream()
         .filter(setting -> setting.getKey().matches("driver\\..*|database\\.ssl.*"))
@@ -262,7 +267,9 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query. OutboxCdcSource does not need them. It ignores these settings, except that it rejects a table filter that excludes an outbox, which could happen when an outbox is added later.
+      // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query.
+      // OutboxCdcSource does not need them. It ignores these settings, except that it rejects a
+      // table filter that excludes an outbox, which could happen when an outbox is added later.
       result
           .config()
           .keySet()
@@ -274,7 +281,8 @@ final class Deployment {
       if (connector.model().setting("value.converter", "").endsWith("StringConverter")
           && !options.sets("value.converter")
           && worker.hasPlugin(Connector.CONVERTER)) {
-        // Switch to OutboxConverter. For JSON payloads, it writes the same records as StringConverter, so consumers see no change.
+        // Switch to OutboxConverter. For JSON payloads, it writes the same records as
+        // StringConverter, so consumers see no change.
         result.config().put("value.converter", Connector.CONVERTER);
       }
       plan.step(
@@ -285,7 +293,9 @@ final class Deployment {
   }
 
   /**
-   * Warns that {@code --topic-pattern} does not apply to an existing connector. The connector keeps its topics, because sending an aggregate's later events to another topic would break their order.
+   * Warns that {@code --topic-pattern} does not apply to an existing connector. The connector keeps
+   * its topics, because sending an aggregate's later events to another topic would break their
+   * order.
    */
   private void warnOfUnusedTopicPattern(Plan plan, Rendered connector) {
     Map<String, String> wanted = options.topicSettings(target.relay());

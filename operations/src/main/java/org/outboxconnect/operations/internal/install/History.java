@@ -16,7 +16,9 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.SchemaScripts;
 
 /**
- * The table in which Flyway or Liquibase has recorded our migrations. {@code install} adds an entry there for each migration that it applies. Without that entry, Flyway or Liquibase would run the migration again and fail.
+ * The table in which Flyway or Liquibase has recorded our migrations. {@code install} adds an entry
+ * there for each migration that it applies. Without that entry, Flyway or Liquibase would run the
+ * migration again and fail.
  */
 record History(String table, boolean isFlyway) {
 
@@ -63,7 +65,9 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * The statements that add the missing entries, by version. If the user has recorded our migrations under versions or IDs of their own, the entries cannot be derived. In that case, this method refuses the command if any migration still has to be applied.
+   * The statements that add the missing entries, by version. If the user has recorded our
+   * migrations under versions or IDs of their own, the entries cannot be derived. In that case,
+   * this method refuses the command if any migration still has to be applied.
    */
   NavigableMap<Integer, String> missingEntries(PostgresDatabase database, Migrations migrations)
       throws SQLException {
@@ -84,7 +88,8 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Deletes the entries of our migrations from the history table, unless the user has recorded them under versions or IDs of their own, or in one Flyway history with the application's migrations.
+   * Deletes the entries of our migrations from the history table, unless the user has recorded them
+   * under versions or IDs of their own, or in one Flyway history with the application's migrations.
    */
   void forget(PostgresDatabase database, Migrations migrations) throws SQLException {
     if (isDocumented(database, migrations)) {
@@ -99,7 +104,9 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Whether the history records our migrations under the Flyway versions or Liquibase IDs that docs/guides/install.md prescribes. Only then are the versions or IDs for further migrations known.
+   * Whether the history records our migrations under the Flyway versions or Liquibase IDs that
+   * docs/guides/install.md prescribes. Only then are the versions or IDs for further migrations
+   * known.
    */
   private boolean isDocumented(PostgresDatabase database, Migrations migrations)
       throws SQLException {

@@ -48,7 +48,11 @@ final class InboxSetup {
         : Migrations.find(context, SchemaScripts.INBOX);
   }
 
-  /** Returns the outbox's schema as the place for a database's first inbox. The result is empty if {@code --schema} is given, if the database already has an inbox, or if the name {@code inbox} is taken in that schema. */
+  /**
+   * Returns the outbox's schema as the place for a database's first inbox. The result is empty if
+   * {@code --schema} is given, if the database already has an inbox, or if the name {@code inbox}
+   * is taken in that schema.
+   */
   private static Optional<String> besideOutbox(Context context, @Nullable Migrations outbox)
       throws SQLException {
     PostgresDatabase database = context.database();

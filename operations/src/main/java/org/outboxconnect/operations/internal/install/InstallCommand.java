@@ -156,8 +156,8 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Tells the user which installation was chosen, if the database has several. This is only a warning, because a script
-   * must keep working when another service installs its outbox.
+   * Tells the user which installation was chosen, if the database has several. This is only a
+   * warning, because a script must keep working when another service installs its outbox.
    */
   private static void warnOfOtherInstallations(Plan plan, Migrations chosen) throws SQLException {
     List<String> homes = Migrations.homes(plan.context().database(), SchemaScripts.OUTBOX);
@@ -179,7 +179,9 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Plans and applies each {@link Correction} that is needed. Returns false if a correction was shown but not applied, as with {@code --dry-run} or {@code --print-sql}. The remaining steps cannot be planned in that case.
+   * Plans and applies each {@link Correction} that is needed. Returns false if a correction was
+   * shown but not applied, as with {@code --dry-run} or {@code --print-sql}. The remaining steps
+   * cannot be planned in that case.
    */
   private boolean correctRegistry(Context context, Migrations migrations, @Nullable String path)
       throws Exception {
@@ -246,7 +248,9 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Plans the outbox, its roles and its relay. Returns false if the outbox must first be repaired with {@code outboxctl recover}. The plan then ends after the schema upgrade, because that command needs the upgraded schema.
+   * Plans the outbox, its roles and its relay. Returns false if the outbox must first be repaired
+   * with {@code outboxctl recover}. The plan then ends after the schema upgrade, because that
+   * command needs the upgraded schema.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
@@ -321,7 +325,9 @@ public final class InstallCommand extends Subcommand {
       options.explicitTopics.topics().ifPresent(setup::planTopics);
     }
     if (adoption.isRequested()) {
-      // Plan the adoption, which forwards the inserts of the user's own table to this outbox, before the slot is created. If the database refuses the adoption, no slot is then left behind to retain WAL.
+      // Plan the adoption, which forwards the inserts of the user's own table to this outbox,
+      // before the slot is created. If the database refuses the adoption, no slot is then left
+      // behind to retain WAL.
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
@@ -411,7 +417,11 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether an event trigger could refuse the DDL that a relay runs when it registers. If so, install prepares the write functions for that relay in advance. If {@code knowsRelay} is false, install does not create the connector, and the user may deploy a different kind of relay than install expects. Because the preparation could then be wrong, only a trigger that can raise an error counts in that case, and a trigger that merely audits does not.
+   * Whether an event trigger could refuse the DDL that a relay runs when it registers. If so,
+   * install prepares the write functions for that relay in advance. If {@code knowsRelay} is false,
+   * install does not create the connector, and the user may deploy a different kind of relay than
+   * install expects. Because the preparation could then be wrong, only a trigger that can raise an
+   * error counts in that case, and a trigger that merely audits does not.
    */
   private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
       throws SQLException {

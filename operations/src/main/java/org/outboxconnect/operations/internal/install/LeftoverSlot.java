@@ -14,7 +14,8 @@ import org.outboxconnect.schema.SchemaScripts;
 
 /**
  * Recognizes the slot and the publication that remain after the schema of an outbox was dropped.
- * Nothing in the database proves which outbox they belonged to, so {@code install} takes them over only if the user names both, with {@code --slot} and {@code --publication}.
+ * Nothing in the database proves which outbox they belonged to, so {@code install} takes them over
+ * only if the user names both, with {@code --slot} and {@code --publication}.
  */
 public final class LeftoverSlot {
 
@@ -65,7 +66,8 @@ public final class LeftoverSlot {
   }
 
   static String remedy(Context context, Outbox outbox) throws SQLException {
-    // Include --connect in the hint if something is reading the slot. Only the settings of the reading connector then show which outbox the slot belongs to.
+    // Include --connect in the hint if something is reading the slot. Only the settings of the
+    // reading connector then show which outbox the slot belongs to.
     boolean needsConnect =
         context.hasConnect() || !outbox.slots(context.database(), "active").isEmpty();
     return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install%4$s --slot %1$s --publication %2$s%3$s`"
@@ -114,7 +116,10 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Whether the installation that this command works on has a record of the slot only because its migrations ran again, although none of its outboxes uses the slot. Migration V5 records an existing slot that has the default name, because it cannot tell a new installation from an upgrade.
+   * Whether the installation that this command works on has a record of the slot only because its
+   * migrations ran again, although none of its outboxes uses the slot. Migration V5 records an
+   * existing slot that has the default name, because it cannot tell a new installation from an
+   * upgrade.
    */
   private static boolean isMigratedAgain(PostgresDatabase database, String home, String slot)
       throws SQLException {

@@ -133,7 +133,8 @@ final class Login {
    * Plans the role.
    *
    * @param current the role that an existing connector uses, if it is known
-   * @param connectors all connectors of the Connect cluster, if a new connector is to be created; null if no connector is created
+   * @param connectors all connectors of the Connect cluster, if a new connector is to be created;
+   *     null if no connector is created
    * @return the user and password keys of a connector
    */
   Map<String, String> plan(@Nullable String current, @Nullable List<Connector> connectors)
@@ -233,7 +234,8 @@ final class Login {
 
   /**
    * Runs the statement that creates or alters the role, and refuses if another session has just
-   * created it. That session may be a concurrent {@code install}, and altering the role could replace the password that its connector uses.
+   * created it. That session may be a concurrent {@code install}, and altering the role could
+   * replace the password that its connector uses.
    */
   private void defineRole(String sql) throws SQLException {
     try {
@@ -249,7 +251,9 @@ final class Login {
   }
 
   /**
-   * Returns the PASSWORD clause. It normally contains a SCRAM verifier, which keeps the password out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so there it contains the password itself.
+   * Returns the PASSWORD clause. It normally contains a SCRAM verifier, which keeps the password
+   * out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so
+   * there it contains the password itself.
    */
   private String passwordClause(@Nullable String password) {
     if (password == null) {
@@ -302,7 +306,8 @@ final class Login {
 
   /**
    * Refuses if the current role may not grant REPLICATION. Before PostgreSQL 16, only a superuser
-   * may. Managed services have their own rules for who may, so this method tries the statement in a transaction that is rolled back.
+   * may. Managed services have their own rules for who may, so this method tries the statement in a
+   * transaction that is rolled back.
    */
   private void requireMayGiveReplication(boolean exists) throws SQLException {
     if (database.holds("SELECT rolsuper FROM pg_roles WHERE rolname = current_user")) {
@@ -321,7 +326,8 @@ final class Login {
                 ? "have a superuser run `%s`, or use --relay polling".formatted(alter)
                 : "have a superuser run `CREATE ROLE %s LOGIN REPLICATION` and set its password, and put that into %s; or use --relay polling"
                     .formatted(name, VARIABLE));
-      } // Ignore any other failure of this trial. The plan's step reports it when it runs the statement.
+      } // Ignore any other failure of this trial. The plan's step reports it when it runs the
+      // statement.
     } finally {
       database.executeScript("ROLLBACK");
     }

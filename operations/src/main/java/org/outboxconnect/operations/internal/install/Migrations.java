@@ -37,7 +37,9 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   private static final String SEPARATE_SCHEMA = Installations.OWN_SCHEMA;
 
   /**
-   * The number of tables that each outbox has for itself: the outbox table and the table of its parked events. {@code SchemaPart}, which counts the other objects of an installation, does not include them.
+   * The number of tables that each outbox has for itself: the outbox table and the table of its
+   * parked events. {@code SchemaPart}, which counts the other objects of an installation, does not
+   * include them.
    */
   private static final int TABLES_OF_AN_OUTBOX = 2;
 
@@ -50,7 +52,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       """;
 
   /**
-   * Finds the objects with the given signatures that belong to an outbox owner role. The result is used to warn about a user's objects that have the name of one of ours. It leaves out outbox tables, because a user can give an outbox such a name, and an outbox rightly belongs to that role.
+   * Finds the objects with the given signatures that belong to an outbox owner role. The result is
+   * used to warn about a user's objects that have the name of one of ours. It leaves out outbox
+   * tables, because a user can give an outbox such a name, and an outbox rightly belongs to that
+   * role.
    */
   private static final String SEIZED =
       """
@@ -63,7 +68,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
       """
           .formatted(SchemaObject.ARGUMENTS);
 
-  /** Finds the existing installation on which a command is to work, or chooses the schema for a new installation. */
+  /**
+   * Finds the existing installation on which a command is to work, or chooses the schema for a new
+   * installation.
+   */
   static Migrations find(Context context, SchemaScripts part) throws SQLException {
     PostgresDatabase database = context.database();
     String schema = context.schema().isPresent() ? context.schema().get() : choose(database, part);
@@ -73,7 +81,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
 
   /**
    * Chooses the schema when {@code --schema} is not given. An installation outside the search path
-   * and outside our own schema, {@code outbox_connect}, is never chosen, because it may belong to another service.
+   * and outside our own schema, {@code outbox_connect}, is never chosen, because it may belong to
+   * another service.
    */
   private static String choose(PostgresDatabase database, SchemaScripts part) throws SQLException {
     List<String> homes = homes(database, part);
@@ -85,7 +94,8 @@ record Migrations(SchemaScripts part, String schema, int installed) {
               .formatted(name(part), homes),
           "name that schema, or one for a new installation, with --schema");
     }
-    // Install into our own schema if the application already uses the name of our main table, or the name of our view outbox_status. Applications often have an enum type with that name.
+    // Install into our own schema if the application already uses the name of our main table, or
+    // the name of our view outbox_status. Applications often have an enum type with that name.
     boolean taken =
         database.holds("SELECT to_regclass(?) IS NOT NULL", name(part))
             || (part == SchemaScripts.OUTBOX
@@ -94,7 +104,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return home.orElse(taken || path.isEmpty() ? SEPARATE_SCHEMA : path.get(0));
   }
 
-  /** Returns the schema of the installation that commands find without {@code --schema}. It looks in the search path first, and then in our own schema. */
+  /**
+   * Returns the schema of the installation that commands find without {@code --schema}. It looks in
+   * the search path first, and then in our own schema.
+   */
   static Optional<String> usualHome(PostgresDatabase database, SchemaScripts part)
       throws SQLException {
     return Stream.concat(searchPath(database).stream(), Stream.of(SEPARATE_SCHEMA))
@@ -133,7 +146,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
     return installed >= 7;
   }
 
-  /** Whether the installed version has an inventory, which is a function such as {@code outbox_installed_objects()} that lists the objects of the installation. */
+  /**
+   * Whether the installed version has an inventory, which is a function such as {@code
+   * outbox_installed_objects()} that lists the objects of the installation.
+   */
   boolean hasInventory() {
     return installed > SchemaPart.of(part).markers().size();
   }
@@ -295,7 +311,10 @@ record Migrations(SchemaScripts part, String schema, int installed) {
   }
 
   /**
-   * Plans to record a possible gap for each outbox whose slot or publication does not work. The gap is recorded in the transaction of the migration that creates the registry. The new registry does not know that a slot has existed, so without the recorded gap a later run of {@code install} would simply create a new slot.
+   * Plans to record a possible gap for each outbox whose slot or publication does not work. The gap
+   * is recorded in the transaction of the migration that creates the registry. The new registry
+   * does not know that a slot has existed, so without the recorded gap a later run of {@code
+   * install} would simply create a new slot.
    */
   private void planGaps(Plan plan, Map<Integer, String> followUps) throws SQLException {
     PostgresDatabase database = plan.context().database();

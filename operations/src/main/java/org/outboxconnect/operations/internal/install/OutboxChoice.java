@@ -30,7 +30,9 @@ final class OutboxChoice {
   private OutboxChoice() {}
 
   /**
-   * Returns the outbox that the options select. It resolves the table's name in the user's search path, and then sets the search path to the installation's schema. Call it before anything else has changed the search path.
+   * Returns the outbox that the options select. It resolves the table's name in the user's search
+   * path, and then sets the search path to the installation's schema. Call it before anything else
+   * has changed the search path.
    */
   static Outbox selected(Plan plan, Migrations migrations, ConnectorOptions options)
       throws SQLException {

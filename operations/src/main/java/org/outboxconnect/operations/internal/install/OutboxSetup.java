@@ -93,7 +93,10 @@ final class OutboxSetup {
         "SET outbox.role_suffix = '%s';".formatted(roles.suffix().replaceFirst("_", "")));
     tables.forEach(table -> statements.addAll(Sql.files(table, ROLES)));
     if (existing.isEmpty() && !sharesRoles) {
-      // Grant the new roles to the shared roles, which are the server-wide roles without a suffix, such as outbox_writer. Do so in the transaction that creates the new roles. If the grants were a separate step and the command were interrupted before it, a second run would find the roles and not know that the grants are missing.
+      // Grant the new roles to the shared roles, which are the server-wide roles without a suffix,
+      // such as outbox_writer. Do so in the transaction that creates the new roles. If the grants
+      // were a separate step and the command were interrupted before it, a second run would find
+      // the roles and not know that the grants are missing.
       int block = Sql.files(home, ROLES).size();
       statements.set(block, statements.get(block) + roles.aliases(database));
       warnOfSharedRoles(roles);
@@ -121,7 +124,8 @@ final class OutboxSetup {
   }
 
   /**
-   * Warns if the shared roles, which are the server-wide roles such as {@code outbox_writer}, are already in use on this server. Granting them then gives no access to this installation. The
+   * Warns if the shared roles, which are the server-wide roles such as {@code outbox_writer}, are
+   * already in use on this server. Granting them then gives no access to this installation. The
    * warning is printed directly, because {@code --print-sql} does not show the plan's warnings.
    */
   private void warnOfSharedRoles(Roles roles) throws SQLException {
@@ -169,7 +173,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox accepts them only after the connector has registered. With it, writers can write them at once, and an {@link Adoption} of an existing table with a bytea payload column can proceed at once.
+   * Plans to let the outbox accept binary payloads and tombstones. Without this step, the outbox
+   * accepts them only after the connector has registered. With it, writers can write them at once,
+   * and an {@link Adoption} of an existing table with a bytea payload column can proceed at once.
    */
   void planBinary() {
     String table = target.planned().table();
@@ -180,7 +186,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to let the outbox accept these explicit topics, which are the topics that a writer may name directly instead of through the aggregate type. If a relay has already registered, the list of topics that it has declared stays in effect instead.
+   * Plans to let the outbox accept these explicit topics, which are the topics that a writer may
+   * name directly instead of through the aggregate type. If a relay has already registered, the
+   * list of topics that it has declared stays in effect instead.
    */
   void planTopics(ExplicitTopics topics) {
     String table = target.planned().table();
@@ -201,7 +209,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Adds the adoption to the plan. If possible, it first tries the adoption in a transaction that is rolled back, so that the database's refusal comes before any step has run. It skips this rehearsal if the plan is only printed as a script.
+   * Adds the adoption to the plan. If possible, it first tries the adoption in a transaction that
+   * is rolled back, so that the database's refusal comes before any step has run. It skips this
+   * rehearsal if the plan is only printed as a script.
    */
   void planAdoption(Adoption adoption, boolean isScript) throws SQLException {
     if (!isScript && migrations.canBeRehearsed()) {
@@ -251,7 +261,9 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to record a possible gap if the schema is older than V5. Such a schema does not record that the outbox had a slot. Without the gap, a second run of {@code install} would mistake the outbox for a new one, and create a new slot.
+   * Plans to record a possible gap if the schema is older than V5. Such a schema does not record
+   * that the outbox had a slot. Without the gap, a second run of {@code install} would mistake the
+   * outbox for a new one, and create a new slot.
    */
   void planGapNote() {
     if (migrations.installed() < 5) {
@@ -297,7 +309,10 @@ final class OutboxSetup {
   }
 
   /**
-   * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its first start. The connector then does not have to redefine any write function when it starts, which an event trigger might refuse. Plan this step after the slot is created, because a registered CDC relay without a slot looks as if its slot was lost.
+   * Plans to register {@code OutboxCdcSource} as the outbox's relay, as the connector would at its
+   * first start. The connector then does not have to redefine any write function when it starts,
+   * which an event trigger might refuse. Plan this step after the slot is created, because a
+   * registered CDC relay without a slot looks as if its slot was lost.
    */
   void planCdcSource(boolean readsMessages) {
     String table = target.planned().table();

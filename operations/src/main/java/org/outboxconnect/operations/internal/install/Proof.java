@@ -42,7 +42,9 @@ final class Proof {
   private static final Duration FAILURE_GRACE = Duration.ofSeconds(4);
 
   /**
-   * Counts the slots that have passed an LSN, or for which Kafka has acknowledged a heartbeat that was written after a given time. A slot advances only when the Connect worker flushes its offsets, so the heartbeat shows delivery sooner.
+   * Counts the slots that have passed an LSN, or for which Kafka has acknowledged a heartbeat that
+   * was written after a given time. A slot advances only when the Connect worker flushes its
+   * offsets, so the heartbeat shows delivery sooner.
    */
   private static final String SLOTS_PASSED =
       """
@@ -93,7 +95,10 @@ final class Proof {
         target.relay() == Relay.CDC ? slotsPassNow() : () -> true);
   }
 
-  /** Whether this connector skips a test event that it cannot send, so that the test event cannot block it. */
+  /**
+   * Whether this connector skips a test event that it cannot send, so that the test event cannot
+   * block it.
+   */
   private static boolean checksTopic(ConnectorModel connector) {
     return connector.hasOutboxInterceptor() && !connector.isDebezium();
   }
@@ -153,7 +158,9 @@ final class Proof {
       database.executeScript("DELETE FROM %s WHERE id = '%s'".formatted(table, id));
     }
     if (wasSkipped(id)) {
-      // The relay has recorded the skipped test event as a publish error in the registry. Clear that error. The warning below already tells the user, so the monitor need not raise an alert too.
+      // The relay has recorded the skipped test event as a publish error in the registry. Clear
+      // that error. The warning below already tells the user, so the monitor need not raise an
+      // alert too.
       database.execute(
           "UPDATE outbox_registry SET publish_error = NULL, publish_error_at = NULL WHERE strpos(publish_error, ?) > 0",
           id);
@@ -268,7 +275,8 @@ final class Proof {
   }
 
   private boolean isRunning(Rendered connector) throws Exception {
-    // Tolerate a failed state briefly. Just after the connector's settings have changed, the task that still has the old settings can fail, for example because it uses the old password.
+    // Tolerate a failed state briefly. Just after the connector's settings have changed, the task
+    // that still has the old settings can fail, for example because it uses the old password.
     Connector status = control.statusAfterRestart(connector.name(), FAILURE_GRACE);
     if (status.state().matches("FAILED|STOPPED|PAUSED")) {
       throw control.notRunning(status);

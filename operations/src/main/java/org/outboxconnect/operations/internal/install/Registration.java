@@ -14,7 +14,9 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
- * Corrects a registry that does not describe this database, for example after the database was copied or its tables were truncated. Commands make these corrections first, because every other plan is derived from the registry.
+ * Corrects a registry that does not describe this database, for example after the database was
+ * copied or its tables were truncated. Commands make these corrections first, because every other
+ * plan is derived from the registry.
  */
 public final class Registration {
 
@@ -36,7 +38,8 @@ public final class Registration {
   private Registration() {}
 
   /**
-   * If the tables and functions of an installation have different owners, plans to give them the same owner again. The functions fail while the owners differ.
+   * If the tables and functions of an installation have different owners, plans to give them the
+   * same owner again. The functions fail while the owners differ.
    */
   static void planOwners(Plan plan) throws SQLException {
     PostgresDatabase database = plan.context().database();
@@ -47,7 +50,10 @@ public final class Registration {
     }
   }
 
-  /** Refuses the command if the installation does not belong to its owner role, as can happen after a database restore. */
+  /**
+   * Refuses the command if the installation does not belong to its owner role, as can happen after
+   * a database restore.
+   */
   public static void requireOwners(PostgresDatabase database) throws SQLException {
     Roles roles = Roles.find(database).orElse(null);
     if (roles != null && roles.haveLostOwnership(database)) {
@@ -63,7 +69,9 @@ public final class Registration {
       return;
     }
     StringBuilder sql =
-        new StringBuilder(); // Register all outboxes in one transaction. A later run repairs only an empty registry, and would take a partly filled registry for complete.
+        new StringBuilder(); // Register all outboxes in one transaction. A later run repairs only
+    // an empty registry, and would take a partly filled registry for
+    // complete.
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
       if (outbox.isPolled()) {
@@ -123,7 +131,8 @@ public final class Registration {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
         sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
         if (database.qualify("outbox_copies")
-            != null) { // Delete the safety copies too, because the slot of the original database delivers their events.
+            != null) { // Delete the safety copies too, because the slot of the original database
+          // delivers their events.
           sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
         }
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())

@@ -87,14 +87,21 @@ final class Removal {
       """;
 
   /**
-   * Lists the roles that meet a condition, but only if all of them can be dropped: none is used in any database or is an alias, and the current role may administer each. An alias is a shared role, such as {@code outbox_writer}, that is a member of an installation's own role, such as {@code outbox_writer_shop}.
+   * Lists the roles that meet a condition, but only if all of them can be dropped: none is used in
+   * any database or is an alias, and the current role may administer each. An alias is a shared
+   * role, such as {@code outbox_writer}, that is a member of an installation's own role, such as
+   * {@code outbox_writer_shop}.
    */
   private static final String UNUSED_ROLES =
       "SELECT string_agg(quote_ident(rolname), ', ') FROM pg_roles WHERE %%s HAVING NOT bool_or(%s OR %s OR NOT %s)"
           .formatted(Roles.IS_USED, Roles.IS_ALIAS, Roles.MAY_GRANT);
 
   /**
-   * Extends the list of objects to drop with those that a later release has installed. This release does not know their names, so it takes them from the schema's inventory, which is a function such as {@code outbox_installed_objects()}. Only objects in the current schema count, because if the schema was renamed, its inventory describes the objects of whichever schema has the former name.
+   * Extends the list of objects to drop with those that a later release has installed. This release
+   * does not know their names, so it takes them from the schema's inventory, which is a function
+   * such as {@code outbox_installed_objects()}. Only objects in the current schema count, because
+   * if the schema was renamed, its inventory describes the objects of whichever schema has the
+   * former name.
    */
   private static final String OF_LATER_RELEASES =
       """
@@ -185,8 +192,10 @@ final class Removal {
 
   /**
    * Runs an action in a transaction, and retries it with a doubled lock timeout after a lock
-   * conflict. Relays, monitors and writers lock the same objects in a different order, which can cause a deadlock. The first
-   * attempts give up before {@code deadlock_timeout}, so that those sessions do not fail. The last attempts wait longer than that timeout, after which PostgreSQL cancels an autovacuum that holds the lock.
+   * conflict. Relays, monitors and writers lock the same objects in a different order, which can
+   * cause a deadlock. The first attempts give up before {@code deadlock_timeout}, so that those
+   * sessions do not fail. The last attempts wait longer than that timeout, after which PostgreSQL
+   * cancels an autovacuum that holds the lock.
    */
   private void inTransaction(Plan.Action action, boolean commit) throws Exception {
     for (int millis = FIRST_LOCK_TIMEOUT_MS; millis <= LAST_LOCK_TIMEOUT_MS; millis *= 2) {
@@ -236,7 +245,8 @@ final class Removal {
     takeSchemaFrom(roles);
     database.executeScript(
         OUTBOX.formatted(OUTBOX_RELATIONS.formatted(inventory()), inventory(), arrayOf(roles)));
-    // Drop only the roles that have a COMMENT. The only roles that we create without a comment are shared roles that serve as aliases of an installation's own roles.
+    // Drop only the roles that have a COMMENT. The only roles that we create without a comment are
+    // shared roles that serve as aliases of an installation's own roles.
     dropRoles(groupsAmong(roles) + " AND shobj_description(oid, 'pg_authid') IS NOT NULL");
     if (Migrations.homes(database, SchemaScripts.OUTBOX).isEmpty()) {
       String comment = Sql.literal(Login.COMMENT.formatted(database.url().database()));
@@ -246,7 +256,9 @@ final class Removal {
   }
 
   /**
-   * Takes the schema away from the outbox's owner role, because that role is about to be dropped and the schema may remain. The new owner is the owner of the inbox in that schema, if the current role has that owner's privileges. In all other cases, it is the current role.
+   * Takes the schema away from the outbox's owner role, because that role is about to be dropped
+   * and the schema may remain. The new owner is the owner of the inbox in that schema, if the
+   * current role has that owner's privileges. In all other cases, it is the current role.
    */
   private void takeSchemaFrom(Roles roles) throws SQLException {
     String statement = database.text(TAKE_SCHEMA, migrations.schema(), roles.name("owner"));

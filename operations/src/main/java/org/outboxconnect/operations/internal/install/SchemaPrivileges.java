@@ -7,13 +7,20 @@ import org.outboxconnect.operations.internal.server.Roles;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Checks that the administrator can use an existing schema and grant privileges on it to other roles. If not, the command is refused before its first change. The check is needed because a GRANT by a role without the grant option only warns, so the failure would appear only in a later step.
+ * Checks that the administrator can use an existing schema and grant privileges on it to other
+ * roles. If not, the command is refused before its first change. The check is needed because a
+ * GRANT by a role without the grant option only warns, so the failure would appear only in a later
+ * step.
  *
  * @param schema the name of the schema, which need not exist
  */
 record SchemaPrivileges(PostgresDatabase database, String schema) {
 
-  /** Tells whether a role lacks a privilege on the schema that the current role cannot grant. If the role does not exist yet, the query checks PUBLIC instead, because a new role starts with the privileges of PUBLIC. */
+  /**
+   * Tells whether a role lacks a privilege on the schema that the current role cannot grant. If the
+   * role does not exist yet, the query checks PUBLIC instead, because a new role starts with the
+   * privileges of PUBLIC.
+   */
   private static final String CANNOT_GRANT =
       """
       SELECT NOT has_schema_privilege(oid, privilege || ' WITH GRANT OPTION') AND NOT has_schema_privilege(
@@ -30,7 +37,10 @@ record SchemaPrivileges(PostgresDatabase database, String schema) {
     }
   }
 
-  /** Checks that the administrator can grant the schema privileges that admin/1_roles.sql gives to these roles. */
+  /**
+   * Checks that the administrator can grant the schema privileges that admin/1_roles.sql gives to
+   * these roles.
+   */
   void requireFor(Roles roles) throws SQLException {
     requireGrant("CREATE", roles.name("owner"));
     for (String role : roles.names()) {

@@ -38,7 +38,8 @@ record StoreInstallation(Context context, ChangeOptions change) {
       parts.add(store.inbox());
     }
     if (printsScript) {
-      // Remove duplicate statements, because the scripts of the outbox and the inbox both begin by creating the same table of schema versions.
+      // Remove duplicate statements, because the scripts of the outbox and the inbox both begin by
+      // creating the same table of schema versions.
       context
           .output()
           .verbatim(
@@ -55,7 +56,11 @@ record StoreInstallation(Context context, ChangeOptions change) {
       if (OBSTACLES.contains(finding.rule())) {
         throw CommandException.refused(finding.problem(), finding.fix());
       }
-      if (!finding.rule().equals("tables-missing")) { // Do not warn about missing tables, because this command creates them.
+      if (!finding
+          .rule()
+          .equals(
+              "tables-missing")) { // Do not warn about missing tables, because this command creates
+        // them.
         plan.warn(finding.message());
       }
     }
@@ -77,7 +82,8 @@ record StoreInstallation(Context context, ChangeOptions change) {
 
   ExitCode uninstall(boolean inboxOnly, boolean discards) throws Exception {
     StoreAdmin store = context.store();
-    // Always include the default table name "outbox", even if the store does not list such an outbox. This finds the objects that an interrupted installation has left.
+    // Always include the default table name "outbox", even if the store does not list such an
+    // outbox. This finds the objects that an interrupted installation has left.
     List<? extends Installable> parts =
         inboxOnly
             ? List.of(store.inbox())

@@ -14,10 +14,13 @@ import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * The outbox that {@code install} sets up. {@link #choose} also checks that the outbox does not take over another service's slot or publication.
+ * The outbox that {@code install} sets up. {@link #choose} also checks that the outbox does not
+ * take over another service's slot or publication.
  *
- * @param current the outbox's current state; for an outbox that does not exist yet, the state just after its creation
- * @param planned the same state, but with the slot and publication names that the outbox will have after the installation
+ * @param current the outbox's current state; for an outbox that does not exist yet, the state just
+ *     after its creation
+ * @param planned the same state, but with the slot and publication names that the outbox will have
+ *     after the installation
  * @param inUse whether it has a relay or a publication already
  */
 record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
@@ -37,7 +40,11 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        requireSameNames(options, current); // This check is skipped if no connector can use the publication's name. In that case, install later stops and tells the user to replace the publication with outboxctl recover.
+        requireSameNames(
+            options,
+            current); // This check is skipped if no connector can use the publication's name. In
+        // that case, install later stops and tells the user to replace the
+        // publication with outboxctl recover.
       }
       return new Target(current, relay, current, true);
     } else if (adoption.hasSlot()) {
@@ -84,7 +91,9 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     } else if (existing != null) {
       return existing;
     }
-    // Do not assume CDC for a table that is already in use. The polling relay of earlier releases does not register, so it may be reading the table unnoticed. Once a slot existed, writers would delete their rows at once, and that relay would never see them.
+    // Do not assume CDC for a table that is already in use. The polling relay of earlier releases
+    // does not register, so it may be reading the table unnoticed. Once a slot existed, writers
+    // would delete their rows at once, and that relay would never see them.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");

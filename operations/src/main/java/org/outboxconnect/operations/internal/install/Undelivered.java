@@ -13,7 +13,10 @@ import org.outboxconnect.operations.internal.server.Sql;
 final class Undelivered {
 
   /**
-   * Builds an SQL condition on the outbox's {@code position} column. It selects the retained rows that the slot has seen, which means that their inserts are in the slot's stream. Fallback rows can also match the condition, although the slot does not deliver them, so {@link #ROWS} counts them anyway.
+   * Builds an SQL condition on the outbox's {@code position} column. It selects the retained rows
+   * that the slot has seen, which means that their inserts are in the slot's stream. Fallback rows
+   * can also match the condition, although the slot does not deliver them, so {@link #ROWS} counts
+   * them anyway.
    */
   private static final String SEEN =
       """
@@ -66,10 +69,14 @@ final class Undelivered {
     return events + rows();
   }
 
-  /** Counts the held events and the unpublished rows. It leaves out the rows that the last {@link #count} found to have been seen by a slot, because those are counted by reading the slot. */
+  /**
+   * Counts the held events and the unpublished rows. It leaves out the rows that the last {@link
+   * #count} found to have been seen by a slot, because those are counted by reading the slot.
+   */
   long rows() throws SQLException {
     long rows =
-        database.number( // Leave out the heartbeat rows, which outboxctl spill also moves into outbox_held.
+        database.number( // Leave out the heartbeat rows, which outboxctl spill also moves into
+            // outbox_held.
             "SELECT count(*) FROM outbox_held WHERE outbox_table <> 'outbox_heartbeat'::regclass");
     for (Outbox outbox : outboxes) {
       rows +=

@@ -269,7 +269,9 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Plans to drop the slots. Without {@code --discard-undelivered}, the step first copies any events that are still in the slot into the outbox table. An event that was written at the last moment is thus kept, and makes the command stop.
+   * Plans to drop the slots. Without {@code --discard-undelivered}, the step first copies any
+   * events that are still in the slot into the outbox table. An event that was written at the last
+   * moment is thus kept, and makes the command stop.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {

@@ -34,7 +34,10 @@ record Worker(Context context, Relay relay) {
   }
 
   /**
-   * Has the worker validate a connector's settings, and refuses the command if the worker rejects them. If the worker forbids the {@code producer.override.*} settings of our presets, this method removes them, calls {@code adapt} to adjust the settings that depend on them, and validates again.
+   * Has the worker validate a connector's settings, and refuses the command if the worker rejects
+   * them. If the worker forbids the {@code producer.override.*} settings of our presets, this
+   * method removes them, calls {@code adapt} to adjust the settings that depend on them, and
+   * validates again.
    */
   Rendered validated(Rendered connector, Consumer<Map<String, String>> adapt) {
     Map<String, List<String>> errors = errors(connector);

@@ -34,8 +34,9 @@ final class Diagnosis {
       """;
 
   /**
-   * Tells whether the publication was changed or recreated since its state was recorded in the registry. OutboxCdcSource makes the
-   * same comparison when it starts, and would then record a possible gap.
+   * Tells whether the publication was changed or recreated since its state was recorded in the
+   * registry. OutboxCdcSource makes the same comparison when it starts, and would then record a
+   * possible gap.
    */
   private static final String PUBLICATION_CHANGED =
       """
@@ -103,7 +104,9 @@ final class Diagnosis {
   }
 
   /**
-   * Whether Debezium's {@code PostgresConnector} may be reading the slot. Unlike {@code OutboxCdcSource}, that connector does not record itself in the registry, and does not check its stored offsets.
+   * Whether Debezium's {@code PostgresConnector} may be reading the slot. Unlike {@code
+   * OutboxCdcSource}, that connector does not record itself in the registry, and does not check its
+   * stored offsets.
    */
   boolean mayBeDebezium() {
     return readers.confirmed().isEmpty()
@@ -117,7 +120,9 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. A repair can invalidate the state in {@code outbox_marks}, which records which rows the slot has seen. Every unpublished row that is not held then counts as missed.
+   * Counts the unpublished rows that may have to be resent after a repair. A repair can invalidate
+   * the state in {@code outbox_marks}, which records which rows the slot has seen. Every
+   * unpublished row that is not held then counts as missed.
    */
   long unpublishedRows() throws SQLException {
     return database.number(
@@ -160,7 +165,10 @@ final class Diagnosis {
 
   /**
    * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
-   * publication was dropped. The gaps in that map are taken to start after the last heartbeat that Kafka has acknowledged. A publication that was only changed is not added, because heartbeats can still pass through it, so its gap can start earlier. {@link #hasChangedPublication} covers that case.
+   * publication was dropped. The gaps in that map are taken to start after the last heartbeat that
+   * Kafka has acknowledged. A publication that was only changed is not added, because heartbeats
+   * can still pass through it, so its gap can start earlier. {@link #hasChangedPublication} covers
+   * that case.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
@@ -217,7 +225,9 @@ final class Diagnosis {
     if (offset.isBeyondWal) {
       noteOffset(connector, "its offset %s is beyond the end of the WAL".formatted(offset.lsn));
     } else if (offset.isBehindSlot && faults.isEmpty() && traces.contains("no longer available")) {
-      // A slot can be ahead of the connector's stored offset in normal operation, while the connector drops records instead of sending them. The offset therefore counts as wrong only if the connector has failed for that reason.
+      // A slot can be ahead of the connector's stored offset in normal operation, while the
+      // connector drops records instead of sending them. The offset therefore counts as wrong only
+      // if the connector has failed for that reason.
       noteOffset(connector, "its slot has moved past its offset " + offset.lsn);
     }
   }

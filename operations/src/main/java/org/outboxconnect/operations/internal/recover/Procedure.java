@@ -16,12 +16,16 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Plans the recovery. The plan first stops the connectors and deletes their offsets, then repairs the slots, and only then resumes the connectors. An interrupted run therefore leaves a stopped connector, which the next run recognises.
+ * Plans the recovery. The plan first stops the connectors and deletes their offsets, then repairs
+ * the slots, and only then resumes the connectors. An interrupted run therefore leaves a stopped
+ * connector, which the next run recognises.
  */
 final class Procedure {
 
   /**
-   * Finds the outbox's publications that do not publish inserts, or that also publish other operations. The recovery resets them to inserts only. The query skips a publication that also has tables other than ours, because resetting it could break the subscribers of those tables.
+   * Finds the outbox's publications that do not publish inserts, or that also publish other
+   * operations. The recovery resets them to inserts only. The query skips a publication that also
+   * has tables other than ours, because resetting it could break the subscribers of those tables.
    */
   private static final String WRONG_OPERATIONS =
       """
@@ -35,7 +39,9 @@ final class Procedure {
       """;
 
   /**
-   * Records a change of the publication as a possible gap. It also clears {@code publication_entry}, the recorded state with which the connector compares the publication, so that the connector does not report the same change again after the repair.
+   * Records a change of the publication as a possible gap. It also clears {@code
+   * publication_entry}, the recorded state with which the connector compares the publication, so
+   * that the connector does not report the same change again after the repair.
    */
   private static final String RECORD_CHANGE =
       """
@@ -158,7 +164,9 @@ final class Procedure {
   }
 
   /**
-   * Selects the connectors whose offsets are deleted, and those that are resumed. If Debezium's {@code PostgresConnector} is stopped or paused, its offsets are always deleted, because after a database restore they can be wrong without any sign.
+   * Selects the connectors whose offsets are deleted, and those that are resumed. If Debezium's
+   * {@code PostgresConnector} is stopped or paused, its offsets are always deleted, because after a
+   * database restore they can be wrong without any sign.
    */
   private void selectConnectors(Diagnosis diagnosis) {
     for (Connector connector : diagnosis.readers.confirmed()) {
@@ -182,7 +190,10 @@ final class Procedure {
   }
 
   /**
-   * Plans to repair the existing publications and slots, and then to create the missing ones. The repairs of all outboxes come first, because several outboxes can share a publication. If it were recreated for one outbox, the repair of the next outbox could not see that it had been missing.
+   * Plans to repair the existing publications and slots, and then to create the missing ones. The
+   * repairs of all outboxes come first, because several outboxes can share a publication. If it
+   * were recreated for one outbox, the repair of the next outbox could not see that it had been
+   * missing.
    */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();
@@ -219,7 +230,9 @@ final class Procedure {
     try {
       Sql.run(context, Sql.files(table, files));
     } finally {
-      // Check again that the connectors are stopped. If one has restarted, the script may have failed because the slot is in use again, and this check then reports the restart as the cause.
+      // Check again that the connectors are stopped. If one has restarted, the script may have
+      // failed because the slot is in use again, and this check then reports the restart as the
+      // cause.
       toReset.forEach(control::requireStopped);
     }
   }

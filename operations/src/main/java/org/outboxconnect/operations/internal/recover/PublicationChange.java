@@ -18,15 +18,19 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
- * Replaces a publication whose name no connector can use, such as a name with capitals. Renaming it would lose the events in the
- * slot, because each change is decoded with the names that applied when it was written. The slot is therefore retired first: its undelivered events are copied into the outbox table, and the slot is dropped.
+ * Replaces a publication whose name no connector can use, such as a name with capitals. Renaming it
+ * would lose the events in the slot, because each change is decoded with the names that applied
+ * when it was written. The slot is therefore retired first: its undelivered events are copied into
+ * the outbox table, and the slot is dropped.
  */
 final class PublicationChange {
 
   private static final String KEY = "publication.name";
 
   /**
-   * Finds those of the given publications that do not belong to an outbox. A publication counts as an outbox's if it contains a table {@code outbox_heartbeat} of any schema, because installations in several schemas can share a publication.
+   * Finds those of the given publications that do not belong to an outbox. A publication counts as
+   * an outbox's if it contains a table {@code outbox_heartbeat} of any schema, because
+   * installations in several schemas can share a publication.
    */
   private static final String FOREIGN =
       """
@@ -38,7 +42,10 @@ final class PublicationChange {
   private final PostgresDatabase database;
   private final @Nullable String newName;
 
-  /** The outboxes that move to the new publication. They include outboxes that the user has not selected, but that share the slot of a selected outbox. */
+  /**
+   * The outboxes that move to the new publication. They include outboxes that the user has not
+   * selected, but that share the slot of a selected outbox.
+   */
   private final List<Outbox> moved = new ArrayList<>();
 
   PublicationChange(Context context, List<Diagnosis> diagnoses, @Nullable String newName)
@@ -105,7 +112,10 @@ final class PublicationChange {
         : names.with(names.slot(), newName, names.shards());
   }
 
-  /** Whether the connector is configured with a publication name that no connector can use, such as a name with capitals. */
+  /**
+   * Whether the connector is configured with a publication name that no connector can use, such as
+   * a name with capitals.
+   */
   static boolean affects(Connector connector) {
     String name = connector.model().publication();
     return !name.contains("${") && !Outbox.isUsablePublication(name);

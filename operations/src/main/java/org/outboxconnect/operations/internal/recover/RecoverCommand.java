@@ -60,7 +60,9 @@ public final class RecoverCommand extends Subcommand {
       "SELECT coalesce(nullif(current_setting('outbox.restored_copies', true), '')::bigint, 0)";
 
   /**
-   * Makes the server check regularly that this client is still connected. Without that check, the server would keep restoring safety copies after this command was interrupted. A server on Windows cannot check, so its error is ignored.
+   * Makes the server check regularly that this client is still connected. Without that check, the
+   * server would keep restoring safety copies after this command was interrupted. A server on
+   * Windows cannot check, so its error is ignored.
    */
   private static final String END_WITH_CLIENT =
       "DO $$ BEGIN SET client_connection_check_interval = 200; EXCEPTION WHEN invalid_parameter_value THEN NULL; END $$";
@@ -135,7 +137,9 @@ public final class RecoverCommand extends Subcommand {
     for (Diagnosis diagnosis : diagnoses) {
       checkPreconditions(context, diagnosis);
       String until = database.text(LAST_DELIVERY, diagnosis.outbox.table());
-      // Remember the time of the last acknowledged heartbeat, which is the start of the possible gap. A schema before V12 does not store that start. It must be read before the repair, because new heartbeats follow the repair and say nothing about the gap.
+      // Remember the time of the last acknowledged heartbeat, which is the start of the possible
+      // gap. A schema before V12 does not store that start. It must be read before the repair,
+      // because new heartbeats follow the repair and say nothing about the gap.
       if (until != null
           && !diagnosis.gaps.isEmpty()
           && Outbox.isUsablePublication(diagnosis.outbox.publication())) {
@@ -154,7 +158,8 @@ public final class RecoverCommand extends Subcommand {
                 .toList());
     Plan plan = new Procedure(control, replacement).plan(diagnoses, deleteResent);
     if (!plan.isEmpty()) {
-      // If the slots are waiting for standbys, warn about that before the plan runs, because a step that reads a slot would wait for those standbys too.
+      // If the slots are waiting for standbys, warn about that before the plan runs, because a step
+      // that reads a slot would wait for those standbys too.
       diagnoses.forEach(each -> each.standbys.forEach(context.output()::warning));
     }
     boolean applied = change.apply(plan);
@@ -212,7 +217,8 @@ public final class RecoverCommand extends Subcommand {
   private void checkPreconditions(Context context, Diagnosis diagnosis) throws SQLException {
     Readers readers = diagnosis.readers;
     if (!diagnosis.faults.isEmpty()) {
-      // outbox_recovery_slots raises an error if a slot belongs to another database. Call it here, so that the command is refused before it has stopped a connector.
+      // outbox_recovery_slots raises an error if a slot belongs to another database. Call it here,
+      // so that the command is refused before it has stopped a connector.
       context
           .database()
           .executeScript(
@@ -305,8 +311,9 @@ public final class RecoverCommand extends Subcommand {
   }
 
   /**
-   * Fails unless every connector that is known to read these outboxes is running. After a repair, it waits for the connectors to run, because
-   * OutboxCdcSource restarts a failed task by itself once its checks pass.
+   * Fails unless every connector that is known to read these outboxes is running. After a repair,
+   * it waits for the connectors to run, because OutboxCdcSource restarts a failed task by itself
+   * once its checks pass.
    */
   private static void requireRunning(Control control, List<Diagnosis> diagnoses, boolean applied)
       throws Exception {

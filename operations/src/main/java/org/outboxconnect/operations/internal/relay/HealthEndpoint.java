@@ -32,7 +32,8 @@ final class HealthEndpoint implements AutoCloseable {
       server.createContext(
           "/health/ready",
           exchange -> respond(exchange, state -> state.isRunning() && state.problem() == null));
-      // Use a thread pool, so that a client that sends slowly does not hold up the health checks of other clients.
+      // Use a thread pool, so that a client that sends slowly does not hold up the health checks of
+      // other clients.
       server.setExecutor(Executors.newCachedThreadPool());
       server.start();
     }

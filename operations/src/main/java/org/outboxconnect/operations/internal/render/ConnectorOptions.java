@@ -24,7 +24,10 @@ public final class ConnectorOptions {
   /** The key of the password. */
   public static final String PASSWORD = "database.password";
 
-  /** The key of the URL of a database other than PostgreSQL. It replaces the keys for the host, the port and the database name. */
+  /**
+   * The key of the URL of a database other than PostgreSQL. It replaces the keys for the host, the
+   * port and the database name.
+   */
   static final String URL = "database.url";
 
   /** Matches the URLs of stores without SQL, for which a login is optional. */
@@ -35,7 +38,9 @@ public final class ConnectorOptions {
   public static final String AGGREGATE_TYPE = "${aggregate_type}";
 
   /**
-   * The option to use for each key that {@code --set} may not change. These keys need their own options, because the command has to keep other settings, or objects in the database, consistent with them.
+   * The option to use for each key that {@code --set} may not change. These keys need their own
+   * options, because the command has to keep other settings, or objects in the database, consistent
+   * with them.
    */
   private static final Map<String, String> OPTION_OF_KEY =
       Map.of(
@@ -96,7 +101,10 @@ public final class ConnectorOptions {
       description = "The topic names. Default: $${aggregate_type}.events.")
   private @Nullable String topicPattern;
 
-  /** The option that lists the explicit topics. These are topics that a writer may name for an event, instead of the topic that the aggregate type selects. */
+  /**
+   * The option that lists the explicit topics. These are topics that a writer may name for an
+   * event, instead of the topic that the aggregate type selects.
+   */
   @Mixin public ExplicitTopicsOption explicitTopics = new ExplicitTopicsOption();
 
   /** The presets to apply to the connector's base configuration. */
@@ -178,7 +186,8 @@ public final class ConnectorOptions {
       throw CommandException.usage("--db-port is " + port, "use 1 to 65535");
     }
     checkTopicPattern();
-    var unused = explicitTopics.topics(); // This call throws if the value of --explicit-topics is invalid.
+    var unused =
+        explicitTopics.topics(); // This call throws if the value of --explicit-topics is invalid.
     for (String key : settings.keySet()) {
       if (OPTION_OF_KEY.containsKey(key)) {
         throw CommandException.usage("--set cannot change " + key, "use " + OPTION_OF_KEY.get(key));
@@ -187,7 +196,8 @@ public final class ConnectorOptions {
   }
 
   private void checkTopicPattern() {
-    // This check also catches a pattern that the user has put in double quotes. The shell then expands "shop.${aggregate_type}" to "shop.".
+    // This check also catches a pattern that the user has put in double quotes. The shell then
+    // expands "shop.${aggregate_type}" to "shop.".
     if (topicPattern != null
         && !topicPattern.replace(AGGREGATE_TYPE, "a").matches("\\w([\\w.-]{0,247}[A-Za-z0-9])?")) {
       throw CommandException.usage(
@@ -212,7 +222,9 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Takes an outbox that has no slot yet, and returns a copy with the slot name, publication name and number of shards that the options give. For each value that the options do not give, the copy keeps the value of {@code defaults}.
+   * Takes an outbox that has no slot yet, and returns a copy with the slot name, publication name
+   * and number of shards that the options give. For each value that the options do not give, the
+   * copy keeps the value of {@code defaults}.
    */
   public Outbox names(Outbox defaults) {
     boolean named = name != null && relay != Relay.POLLING;
@@ -248,7 +260,9 @@ public final class ConnectorOptions {
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // An empty value removes its key. The exception is an existing explicit.topics key, which is set to the empty value instead. A connector clears its list of explicit topics only if the key is empty, and not if the key is missing.
+    // An empty value removes its key. The exception is an existing explicit.topics key, which is
+    // set to the empty value instead. A connector clears its list of explicit topics only if the
+    // key is empty, and not if the key is missing.
     settings.forEach(
         (key, value) ->
             config.compute(

@@ -12,7 +12,10 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.smt.OutboxRecord;
 import picocli.CommandLine.Option;
 
-/** The option that lets a connector publish to explicit topics. An explicit topic is a topic that the writer names for an event, instead of the topic that the aggregate type selects. */
+/**
+ * The option that lets a connector publish to explicit topics. An explicit topic is a topic that
+ * the writer names for an event, instead of the topic that the aggregate type selects.
+ */
 public final class ExplicitTopicsOption {
   @Option(
       names = "--explicit-topics",

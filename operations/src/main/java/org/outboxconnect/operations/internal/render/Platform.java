@@ -8,7 +8,10 @@ public enum Platform {
   RDS(true, "set rds.logical_replication = 1 in the parameter group and reboot"),
   /** Amazon Aurora. */
   AURORA(true, "set rds.logical_replication = 1 in the cluster's parameter group and reboot"),
-  /** Google Cloud SQL. The rendered connector does not require TLS, because the Cloud SQL proxy does not accept TLS from its clients. */
+  /**
+   * Google Cloud SQL. The rendered connector does not require TLS, because the Cloud SQL proxy does
+   * not accept TLS from its clients.
+   */
   CLOUDSQL(false, "set the flag cloudsql.logical_decoding = on and restart"),
   /** Azure flexible server. */
   AZURE(true, "set the server parameter wal_level = LOGICAL and restart"),

@@ -45,7 +45,11 @@ public final class Presets {
     }
   }
 
-  /** Returns the base settings of a relay, with the given variants applied. A variant is a value of {@code --preset}, such as {@code low-latency}, and changes some of the base settings. The keys keep the order that they have in the packaged files. */
+  /**
+   * Returns the base settings of a relay, with the given variants applied. A variant is a value of
+   * {@code --preset}, such as {@code low-latency}, and changes some of the base settings. The keys
+   * keep the order that they have in the packaged files.
+   */
   public static Map<String, String> of(Relay relay, List<String> variants) {
     check(relay == Relay.CDC ? CDC : POLLING, variants);
     String base =
@@ -54,7 +58,11 @@ public final class Presets {
     apply(read("outbox-" + base + ".json").path("config"), config);
     JsonNode differences = read("variants.json");
     variants.forEach(name -> apply(differences.path("outbox-cdc-" + name + ".json"), config));
-    if (relay == Relay.POLLING) { // The variant no-overrides is written for CDC, and also configures the SMT OutboxGuard. Remove those keys, because the polling connector has no such SMT.
+    if (relay
+        == Relay
+            .POLLING) { // The variant no-overrides is written for CDC, and also configures the SMT
+      // OutboxGuard. Remove those keys, because the polling connector has no such
+      // SMT.
       config.keySet().removeIf(key -> key.startsWith("transforms.guard."));
     }
     return config;

@@ -24,8 +24,9 @@ public record Rendered(String name, Map<String, String> config) {
   }
 
   /**
-   * Throws a usage error if a worker would reject the database name, the table or the topic prefix in the settings. The connector's own name must also be unchanged
-   * by trimming, be usable in a URL, and be short enough for the topics that are named after it.
+   * Throws a usage error if a worker would reject the database name, the table or the topic prefix
+   * in the settings. The connector's own name must also be unchanged by trimming, be usable in a
+   * URL, and be short enough for the topics that are named after it.
    */
   public void requireUsableNames() {
     if (!name.matches("(?!\\.+$)[^/%\\\\\\p{Cntrl}]{1,200}") || !name.equals(name.trim())) {

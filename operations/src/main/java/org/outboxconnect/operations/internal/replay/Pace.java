@@ -8,7 +8,8 @@ import org.outboxconnect.storeadmin.Replays;
 import org.outboxconnect.storeadmin.Replays.Run;
 
 /**
- * Hands the events of a replay to the relay in batches, at a limited rate. A replay publishes retained events again.
+ * Hands the events of a replay to the relay in batches, at a limited rate. A replay publishes
+ * retained events again.
  *
  * @param rate events per second; 0 for no limit
  */
@@ -26,7 +27,9 @@ record Pace(int rate) {
         run = replays.advance(run, batch);
         progress.advance(run.sent() - before);
         if (rate > 0) {
-          // Sleep to keep to the rate, but no longer than one batch may take at that rate. The cap matters in the first step of a resumed replay, where the increase of the sent count also includes events that were sent earlier.
+          // Sleep to keep to the rate, but no longer than one batch may take at that rate. The cap
+          // matters in the first step of a resumed replay, where the increase of the sent count
+          // also includes events that were sent earlier.
           TimeUnit.NANOSECONDS.sleep(
               TimeUnit.SECONDS.toNanos(Math.min(batch, run.sent() - before)) / rate
                   - (System.nanoTime() - start));

@@ -100,7 +100,10 @@ public final class ReplayCommand extends Subcommand {
   }
 
   /**
-   * Runs the replay on PostgreSQL, where the relay can be a CDC connector. That connector's settings decide the topic names, and whether binary payloads can be published. This method therefore shows the connector's topic names in the plan, and refuses binary events that the relay cannot publish.
+   * Runs the replay on PostgreSQL, where the relay can be a CDC connector. That connector's
+   * settings decide the topic names, and whether binary payloads can be published. This method
+   * therefore shows the connector's topic names in the plan, and refuses binary events that the
+   * relay cannot publish.
    */
   @Override
   protected ExitCode runOnPostgres(Context context) throws Exception {
@@ -114,7 +117,10 @@ public final class ReplayCommand extends Subcommand {
     return replay(context, outbox, routing, events -> requireCarried(context, registered, events));
   }
 
-  /** Refuses events that the relay cannot send. A null selection stands for the events of the unfinished replay. */
+  /**
+   * Refuses events that the relay cannot send. A null selection stands for the events of the
+   * unfinished replay.
+   */
   private interface Precondition {
     void require(OutboxAdmin.@Nullable Selection events) throws SQLException;
   }

@@ -75,7 +75,9 @@ final class Selection {
   }
 
   /**
-   * Returns the label that identifies a replay. The label contains the options as they were typed, with relative times left unresolved. Repeating the command later therefore gives the same label, and finds the same replay.
+   * Returns the label that identifies a replay. The label contains the options as they were typed,
+   * with relative times left unresolved. Repeating the command later therefore gives the same
+   * label, and finds the same replay.
    */
   String label() {
     List<String> parts = new ArrayList<>();

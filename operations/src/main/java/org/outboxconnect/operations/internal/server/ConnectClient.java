@@ -21,7 +21,9 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
 /**
- * The client through which the commands call Kafka Connect's REST API. {@link RestClient} sends the requests. This class parses the responses, waits for a rebalance, and turns a failure into an error with a hint.
+ * The client through which the commands call Kafka Connect's REST API. {@link RestClient} sends the
+ * requests. This class parses the responses, waits for a rebalance, and turns a failure into an
+ * error with a hint.
  */
 public final class ConnectClient {
 
@@ -29,7 +31,8 @@ public final class ConnectClient {
   private static final int REBALANCE_RETRIES = 30;
 
   /**
-   * Matches the requests that get the short timeout. A worker answers these requests from memory, so a worker that exceeds the short timeout is frozen.
+   * Matches the requests that get the short timeout. A worker answers these requests from memory,
+   * so a worker that exceeds the short timeout is frozen.
    */
   private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
 
@@ -147,7 +150,10 @@ public final class ConnectClient {
     }
   }
 
-  /** Whether a rebalance has prevented the request. Some REST endpoints report a rebalance with status 500 instead of 409. */
+  /**
+   * Whether a rebalance has prevented the request. Some REST endpoints report a rebalance with
+   * status 500 instead of 409.
+   */
   private static boolean isRebalancing(Response response) {
     String message = response.body().path("message").asText();
     return response.status() == 409

@@ -37,7 +37,10 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Selects the connectors that relay an outbox. If the settings of some connectors contain the URL's host, port and database literally, only those connectors are returned. If there are none, the result has the connectors that might mean this database, because they use config provider references or another name for the host.
+   * Selects the connectors that relay an outbox. If the settings of some connectors contain the
+   * URL's host, port and database literally, only those connectors are returned. If there are none,
+   * the result has the connectors that might mean this database, because they use config provider
+   * references or another name for the host.
    *
    * @throws CommandException if several fit equally well
    */
@@ -54,7 +57,9 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
     return certain.isEmpty() ? possible : certain;
   }
 
-  /** Whether the host, port and database in the connector's settings are literally those of the URL. */
+  /**
+   * Whether the host, port and database in the connector's settings are literally those of the URL.
+   */
   public boolean names(DatabaseUrl url) {
     return model.database().equals(url.database())
         && url.addresses().stream()
@@ -96,7 +101,8 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
 
   /**
    * Returns RUNNING if the connector and all its tasks run. Otherwise it returns FAILED if any of
-   * them has failed, and if none has failed, the first state that is not RUNNING. A running connector without tasks counts as UNASSIGNED.
+   * them has failed, and if none has failed, the first state that is not RUNNING. A running
+   * connector without tasks counts as UNASSIGNED.
    */
   public String state() {
     List<String> states =

@@ -43,7 +43,9 @@ public record Control(Context context, Duration timeout) {
   }
 
   /**
-   * Returns the status of a connector. If its state is FAILED, this method first waits up to {@code patience} for the state to change, because after a restart Connect keeps reporting the old failure until a new task has started.
+   * Returns the status of a connector. If its state is FAILED, this method first waits up to {@code
+   * patience} for the state to change, because after a restart Connect keeps reporting the old
+   * failure until a new task has started.
    */
   public Connector statusAfterRestart(String name, Duration patience) throws Exception {
     Connector status = status(name);

@@ -8,7 +8,8 @@ import java.util.stream.Collectors;
 
 /**
  * A login role that can read all of the user's tables, so that a backup may run {@code pg_dump} as
- * that role. If the role cannot read even one of our tables, which are those that Outbox Connect has created, the whole dump fails.
+ * that role. If the role cannot read even one of our tables, which are those that Outbox Connect
+ * has created, the whole dump fails.
  *
  * @param name quoted for SQL
  * @param unreadable our tables and sequences that it cannot read
@@ -24,7 +25,8 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
 
   /**
    * Finds the login roles that can read all of the user's tables, each with our relations that it
-   * cannot read. If the user has no tables, every role would meet that condition, so the query then returns only the database's owner.
+   * cannot read. If the user has no tables, every role would meet that condition, so the query then
+   * returns only the database's owner.
    */
   private static final String ALL =
       """
@@ -84,7 +86,9 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   }
 
   /**
-   * Returns a warning that the role's dump will fail after the current command, which leaves the role without access to our tables in the given schema. The warning includes the grant that repairs the dump.
+   * Returns a warning that the role's dump will fail after the current command, which leaves the
+   * role without access to our tables in the given schema. The warning includes the grant that
+   * repairs the dump.
    */
   public String warningOfNew(String schema) {
     return "Role %s can dump this database, but its pg_dump will fail at our tables in schema %s, until it gets a grant on them. %s"
@@ -102,7 +106,9 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   }
 
   /**
-   * Returns a grant that lists only our relations, for a schema that also has other tables. It avoids {@code ON ALL TABLES}, because an administrator who is not a superuser may be unable to grant access to those other tables.
+   * Returns a grant that lists only our relations, for a schema that also has other tables. It
+   * avoids {@code ON ALL TABLES}, because an administrator who is not a superuser may be unable to
+   * grant access to those other tables.
    */
   private String grantOnOursIn(String schema) {
     String names =

@@ -17,7 +17,9 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * Selects the monitor's diagnoses that make {@code status} and {@code doctor} exit with 1. Users' scripts depend on that exit code, so the selection must stay stable. The commands get the monitor's other diagnoses from {@link MonitorView}, and print them only as advice.
+ * Selects the monitor's diagnoses that make {@code status} and {@code doctor} exit with 1. Users'
+ * scripts depend on that exit code, so the selection must stay stable. The commands get the
+ * monitor's other diagnoses from {@link MonitorView}, and print them only as advice.
  */
 public final class Failing {
 
@@ -70,7 +72,10 @@ public final class Failing {
     return warning(backlog.consumer(), found, "They are not applied");
   }
 
-  /** Returns the finding for a publish error that holds up an event. Only the command {@code status} reports this finding. */
+  /**
+   * Returns the finding for a publish error that holds up an event. Only the command {@code status}
+   * reports this finding.
+   */
   public static Optional<Finding> blockingError(String outbox, OutboxAdmin.Status status) {
     return new StatusRules(StoreStatus.of(outbox, status))
         .blockingError()

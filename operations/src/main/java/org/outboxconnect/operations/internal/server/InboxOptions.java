@@ -16,7 +16,10 @@ import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.Times;
 import picocli.CommandLine.Option;
 
-/** The command-line options that say how the inbox is pruned. Commands include them as a picocli mixin. */
+/**
+ * The command-line options that say how the inbox is pruned. Commands include them as a picocli
+ * mixin.
+ */
 public final class InboxOptions {
 
   private static final Pattern SOURCE =

@@ -41,7 +41,8 @@ public final class Kafka implements AutoCloseable {
             "[%s] is not a properties file".formatted(commandConfig), "double each backslash");
       }
       if (file.containsKey("request.timeout.ms")) {
-        // Remove the API timeout that was set above. Kafka requires it to be at least as long as the request timeout, and the file may set a longer request timeout.
+        // Remove the API timeout that was set above. Kafka requires it to be at least as long as
+        // the request timeout, and the file may set a longer request timeout.
         settings.remove("default.api.timeout.ms");
       }
       file.stringPropertyNames().forEach(key -> settings.put(key, file.getProperty(key)));
@@ -93,7 +94,8 @@ public final class Kafka implements AutoCloseable {
     } catch (KafkaException failure) {
       String reason = String.valueOf(Causes.root(failure).getMessage());
       String hint = "check --bootstrap-server and --command-config";
-      // Replace the message of a JAAS error with a fixed text, because the JAAS parser quotes the invalid token, which may be the
+      // Replace the message of a JAAS error with a fixed text, because the JAAS parser quotes the
+      // invalid token, which may be the
       // password.
       reason = reason.contains("JAAS") ? "sasl.jaas.config is missing or invalid" : reason;
       throw reason.startsWith("No resolvable")

@@ -21,11 +21,16 @@ import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * What the monitor would report about the database now. The commands {@code status} and {@code doctor} use this class, so that an operator who has received an alert from the monitor finds the same condition in their output.
+ * What the monitor would report about the database now. The commands {@code status} and {@code
+ * doctor} use this class, so that an operator who has received an alert from the monitor finds the
+ * same condition in their output.
  */
 public final class MonitorView {
 
-  /** The text that the commands print about the monitor's rules that detect trends. The commands poll only once, so they lack the history that those rules need. */
+  /**
+   * The text that the commands print about the monitor's rules that detect trends. The commands
+   * poll only once, so they lack the history that those rules need.
+   */
   public static final String TRENDS =
       "Trends, such as a slot that is filling up: only the monitor has their history.";
 
@@ -40,7 +45,10 @@ public final class MonitorView {
     return of(context, List.of());
   }
 
-  /** Polls the database once, like {@link #of(Context)}. The settings of the given connectors show which slot relays a table of the one-table setup. */
+  /**
+   * Polls the database once, like {@link #of(Context)}. The settings of the given connectors show
+   * which slot relays a table of the one-table setup.
+   */
   public static MonitorView of(Context context, List<Connector> connectors) {
     Map<String, Capture> captures = new HashMap<>();
     for (Connector each : connectors) {
@@ -60,7 +68,10 @@ public final class MonitorView {
     return new MonitorView(Checkup.of(access, captures, context.terminal().clock()));
   }
 
-  /** Makes a URL with several hosts prefer the primary, as {@link PostgresDatabase} does, unless the URL already sets {@code targetServerType}. */
+  /**
+   * Makes a URL with several hosts prefer the primary, as {@link PostgresDatabase} does, unless the
+   * URL already sets {@code targetServerType}.
+   */
   private static String preferringPrimary(String url) {
     boolean hasSeveralHosts = url.matches("jdbc:postgresql://[^/?]*,.*");
     return hasSeveralHosts && !url.contains("targetServerType=")
@@ -98,7 +109,8 @@ public final class MonitorView {
   }
 
   /**
-   * Returns the monitor's findings about the given outboxes, their slots and their server. It leaves out the findings that the command has already reported itself.
+   * Returns the monitor's findings about the given outboxes, their slots and their server. It
+   * leaves out the findings that the command has already reported itself.
    *
    * @param tables the names of those outboxes
    * @param reported the command's own findings
@@ -137,7 +149,9 @@ public final class MonitorView {
   }
 
   /**
-   * Whether the command's own findings already include this kind of finding, or its cause. A cause counts because, once the command has reported why an outbox delivers nothing, further findings about the effects would only distract.
+   * Whether the command's own findings already include this kind of finding, or its cause. A cause
+   * counts because, once the command has reported why an outbox delivers nothing, further findings
+   * about the effects would only distract.
    */
   private boolean isReported(FindingKind kind, OutboxSample outbox, Collection<Finding> reported) {
     for (Finding own : reported) {

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
-/** Reports the notices and warnings of one statement while it is still running, because a statement can take minutes. */
+/**
+ * Reports the notices and warnings of one statement while it is still running, because a statement
+ * can take minutes.
+ */
 final class Notices {
 
   private final Statement statement;
@@ -47,7 +50,8 @@ final class Notices {
     try {
       reportNew();
     } catch (SQLException closed) {
-      // Ignore the failure. The statement has ended, and the thread that executed it reports the result.
+      // Ignore the failure. The statement has ended, and the thread that executed it reports the
+      // result.
     }
   }
 

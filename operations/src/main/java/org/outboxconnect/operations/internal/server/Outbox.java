@@ -19,9 +19,11 @@ import org.outboxconnect.schema.internal.RelayInstance;
  * @param table the table's name with its schema, quoted for SQL
  * @param plainName schema.table without quotes, as Debezium's filters see it
  * @param relay the kind of relay that the registry records: unknown, cdc, polling or switching
- * @param slot the slot's name without the shard suffix. The component {@code publication} also omits that suffix.
+ * @param slot the slot's name without the shard suffix. The component {@code publication} also
+ *     omits that suffix.
  * @param publishedShards how many of the shards' publications contain the table
- * @param hadSlot whether writers have relied on a slot, so that events may have been lost if the slot is missing
+ * @param hadSlot whether writers have relied on a slot, so that events may have been lost if the
+ *     slot is missing
  * @param messages whether writers may emit logical decoding messages
  */
 public record Outbox(
@@ -36,7 +38,10 @@ public record Outbox(
     boolean retired,
     boolean messages) {
 
-  /** The end of an error's hint that tells the user to recreate a deleted connector. It reminds the user to repeat the options of the deleted connector. */
+  /**
+   * The end of an error's hint that tells the user to recreate a deleted connector. It reminds the
+   * user to repeat the options of the deleted connector.
+   */
   public static final String SAME_OPTIONS =
       "; if it had a connector before, add that one's options, such as --topic-pattern, --preset and --set";
 
@@ -108,7 +113,10 @@ public record Outbox(
     return name.matches("[^A-Z\\s,'\"\\\\]+") && name.getBytes(UTF_8).length <= 63;
   }
 
-  /** Refuses a publication name that fails {@link #isUsablePublication}. An existing outbox can have such a name, because earlier versions accepted it. */
+  /**
+   * Refuses a publication name that fails {@link #isUsablePublication}. An existing outbox can have
+   * such a name, because earlier versions accepted it.
+   */
   public Outbox requireUsablePublication() {
     if (!isUsablePublication(publication)) {
       throw unusablePublication(
@@ -209,7 +217,10 @@ public record Outbox(
     return rows.stream().flatMap(Optional::stream).findFirst().orElse(null);
   }
 
-  /** Whether an embedded relay, in an application or in {@code outboxctl relay}, is polling some of this outbox's buckets. */
+  /**
+   * Whether an embedded relay, in an application or in {@code outboxctl relay}, is polling some of
+   * this outbox's buckets.
+   */
   public boolean hasEmbeddedRelay(PostgresDatabase database) throws SQLException {
     String query = "SELECT %s AS instances".formatted(RelayInstance.column("?::regclass::oid"));
     return database.query(query, row -> RelayInstance.read(row, "instances"), table).get(0).stream()
@@ -241,7 +252,9 @@ public record Outbox(
   }
 
   /**
-   * Returns the option {@code --name} with which {@code outboxctl install} recreates this outbox's connector; empty for the default name. The option's value is the slot's name, because that command gives the connector and the slot the same name.
+   * Returns the option {@code --name} with which {@code outboxctl install} recreates this outbox's
+   * connector; empty for the default name. The option's value is the slot's name, because that
+   * command gives the connector and the slot the same name.
    */
   public String nameOption() {
     return isPolled() || slot().equals("outbox") ? "" : " --name " + TerminalText.shellWord(slot());

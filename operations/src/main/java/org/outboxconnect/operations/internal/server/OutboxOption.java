@@ -9,7 +9,10 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdmin;
 import picocli.CommandLine.Option;
 
-/** The option {@code --outbox}, which selects among the registered outboxes. Commands include it as a picocli mixin. */
+/**
+ * The option {@code --outbox}, which selects among the registered outboxes. Commands include it as
+ * a picocli mixin.
+ */
 public final class OutboxOption {
 
   @Option(
@@ -27,20 +30,27 @@ public final class OutboxOption {
     return name != null;
   }
 
-  /** Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. They are read from PostgreSQL's registry. */
+  /**
+   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. They
+   * are read from PostgreSQL's registry.
+   */
   public List<Outbox> all(PostgresDatabase database) throws SQLException {
     List<String> tables = all(new PostgresAdmin(database)).stream().map(OutboxAdmin::name).toList();
     return Registry.all(database).stream().filter(each -> tables.contains(each.table())).toList();
   }
 
   /**
-   * Returns the outbox that {@code --outbox} names, or the database's only outbox if the option is absent. It is read from PostgreSQL's registry.
+   * Returns the outbox that {@code --outbox} names, or the database's only outbox if the option is
+   * absent. It is read from PostgreSQL's registry.
    */
   public Outbox one(PostgresDatabase database) throws SQLException {
     return Registry.get(database, one(new PostgresAdmin(database)).name());
   }
 
-  /** Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. Refuses if the database has no outbox. */
+  /**
+   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent.
+   * Refuses if the database has no outbox.
+   */
   public List<OutboxAdmin> all(StoreAdmin store) {
     List<OutboxAdmin> found = find(store);
     if (found.isEmpty()) {
@@ -52,7 +62,8 @@ public final class OutboxOption {
   }
 
   /**
-   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. For a consumer's database, which has only an inbox, it returns an empty list instead of refusing.
+   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. For a
+   * consumer's database, which has only an inbox, it returns an empty list instead of refusing.
    */
   public List<OutboxAdmin> allBesideInbox(StoreAdmin store) {
     return store.inbox().isInstalled() ? find(store) : all(store);
@@ -68,7 +79,10 @@ public final class OutboxOption {
     return (name == null ? installed : List.of(name)).stream().map(store::outbox).toList();
   }
 
-  /** Returns the outbox that {@code --outbox} names, or the database's only outbox if the option is absent. */
+  /**
+   * Returns the outbox that {@code --outbox} names, or the database's only outbox if the option is
+   * absent.
+   */
   public OutboxAdmin one(StoreAdmin store) {
     List<OutboxAdmin> all = all(store);
     if (all.size() > 1) {

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code SELECT} privilege that {@code install} gives the owner of a database on our tables, so that the owner can run {@code pg_dump}. The privilege exposes the payloads of all outboxes, so the owner keeps it only while no other role writes events.
+ * The {@code SELECT} privilege that {@code install} gives the owner of a database on our tables, so
+ * that the owner can run {@code pg_dump}. The privilege exposes the payloads of all outboxes, so
+ * the owner keeps it only while no other role writes events.
  */
 public final class OwnersGrant {
 
@@ -85,7 +87,11 @@ public final class OwnersGrant {
     return FOR_EACH_RELATION.formatted(OUTBOX_TABLES, REVOKE);
   }
 
-  /** Whether {@code install} has made this grant for the outbox on the search path. A similar grant by the user does not count: {@code install} marks its own grant with a redundant column privilege on {@code outbox_copies}. */
+  /**
+   * Whether {@code install} has made this grant for the outbox on the search path. A similar grant
+   * by the user does not count: {@code install} marks its own grant with a redundant column
+   * privilege on {@code outbox_copies}.
+   */
   public static boolean exists(PostgresDatabase database) throws SQLException {
     return database.holds(IS_MARKED);
   }

@@ -96,7 +96,8 @@ public final class PostgresDatabase extends PostgresClient {
     PGSimpleDataSource replication = new PluginSource();
     configure(replication);
     replication.setReplication("database");
-    // Disable the socket timeout. If it expired in the middle of a replication message, the driver would misread that message.
+    // Disable the socket timeout. If it expired in the middle of a replication message, the driver
+    // would misread that message.
     replication.setSocketTimeout(0);
     replication.setPreferQueryMode(PreferQueryMode.SIMPLE);
     replication.setAssumeMinServerVersion("9.4");
@@ -104,7 +105,9 @@ public final class PostgresDatabase extends PostgresClient {
   }
 
   /**
-   * Whether the connection that this object's queries share goes directly to PostgreSQL, without a connection pooler in between. A pooler gives the driver a process ID that differs from the result of {@code pg_backend_pid()}.
+   * Whether the connection that this object's queries share goes directly to PostgreSQL, without a
+   * connection pooler in between. A pooler gives the driver a process ID that differs from the
+   * result of {@code pg_backend_pid()}.
    */
   public boolean isUnpooled() throws SQLException {
     return holds(
@@ -124,7 +127,8 @@ public final class PostgresDatabase extends PostgresClient {
   }
 
   /**
-   * Returns the address of the URL's server. If the URL lists several servers, returns the address of the server that the connection has reached.
+   * Returns the address of the URL's server. If the URL lists several servers, returns the address
+   * of the server that the connection has reached.
    */
   public DatabaseUrl.Address address() throws SQLException {
     if (url.addresses().size() == 1) {

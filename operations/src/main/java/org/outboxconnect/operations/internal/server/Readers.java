@@ -32,7 +32,8 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   /**
    * Selects those of the given connectors that may relay an outbox.
    *
-   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect workers reach this database, which can differ from the address in {@code --url}
+   * @param hasWorkerAddress tests whether a connector uses the address under which the Connect
+   *     workers reach this database, which can differ from the address in {@code --url}
    */
   public static Readers of(
       Context context, Outbox outbox, List<Connector> all, Predicate<Connector> hasWorkerAddress) {
@@ -66,14 +67,17 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database has no other installation. Installations are counted by their table {@code outbox_marks}. The polling connector looks in that schema if its search path has no outbox.
+   * Whether the outbox is the default table in the schema {@code outbox_connect}, and the database
+   * has no other installation. Installations are counted by their table {@code outbox_marks}. The
+   * polling connector looks in that schema if its search path has no outbox.
    */
   private static boolean isOnlyOneInOwnSchema(PostgresDatabase database, Outbox outbox) {
     try {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
           && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_marks'");
     } catch (SQLException unknown) {
-      return false; // The connector stays unconfirmed. The command's next query reports the failure.
+      return false; // The connector stays unconfirmed. The command's next query reports the
+      // failure.
     }
   }
 
@@ -91,7 +95,9 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
   }
 
   /**
-   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. No two of them may have the same slot, and the state of each must match the database: unless it is paused, it must be running if and only if something reads this outbox.
+   * Whether it is plausible that the unconfirmed connectors are this outbox's relay. No two of them
+   * may have the same slot, and the state of each must match the database: unless it is paused, it
+   * must be running if and only if something reads this outbox.
    */
   public boolean agreesWith(PostgresDatabase database, Outbox outbox) throws SQLException {
     Set<String> slots = new HashSet<>();

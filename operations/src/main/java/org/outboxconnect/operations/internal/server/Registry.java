@@ -27,7 +27,8 @@ public final class Registry {
       """;
 
   /**
-   * Reads the outboxes of an installation whose schema version is below V5. Those versions have no registry, and keep the slot and publication names in the comment of a generated function.
+   * Reads the outboxes of an installation whose schema version is below V5. Those versions have no
+   * registry, and keep the slot and publication names in the comment of a generated function.
    */
   private static final String BEFORE_V5 =
       """
@@ -45,7 +46,9 @@ public final class Registry {
 
   /**
    * Reconstructs the outboxes from the source of their generated write functions, if the registry
-   * is empty. The source contains the names of each shard's slot and publication, because the functions check them. The exception is functions that leave every row in the table, as they do for a polling relay. They have no such check.
+   * is empty. The source contains the names of each shard's slot and publication, because the
+   * functions check them. The exception is functions that leave every row in the table, as they do
+   * for a polling relay. They have no such check.
    */
   private static final String GENERATED =
       """
@@ -63,7 +66,9 @@ public final class Registry {
   private Registry() {}
 
   /**
-   * Returns the registered outboxes. {@link Outbox#hadSlot} can miss a former slot if the current role cannot read the housekeeping table {@code outbox_marks}, because a row in that table is one of the signs that the outbox has had a slot.
+   * Returns the registered outboxes. {@link Outbox#hadSlot} can miss a former slot if the current
+   * role cannot read the housekeeping table {@code outbox_marks}, because a row in that table is
+   * one of the signs that the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
@@ -81,12 +86,18 @@ public final class Registry {
         .orElseThrow();
   }
 
-  /** Returns the outboxes of a schema that has the given version. This also works for a version before V5, which has no registry. */
+  /**
+   * Returns the outboxes of a schema that has the given version. This also works for a version
+   * before V5, which has no registry.
+   */
   public static List<Outbox> all(PostgresDatabase database, int version) throws SQLException {
     return version >= 5 ? all(database) : version >= 2 ? read(database, BEFORE_V5) : List.of();
   }
 
-  /** If the registry has been emptied, returns the outboxes that it listed, reconstructed from their write functions. Returns an empty list if the registry has rows. */
+  /**
+   * If the registry has been emptied, returns the outboxes that it listed, reconstructed from their
+   * write functions. Returns an empty list if the registry has rows.
+   */
   public static List<Outbox> lost(PostgresDatabase database) throws SQLException {
     return database.holds("SELECT EXISTS (SELECT FROM outbox_registry)")
         ? List.of()

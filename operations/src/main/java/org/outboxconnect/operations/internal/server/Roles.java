@@ -9,7 +9,8 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 /**
  * The group roles of an installation, such as {@code outbox_writer_shop}.
  *
- * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles, such as {@code outbox_writer}, whose names do not belong to one installation of the server
+ * @param suffix the end of each role's name, such as {@code _shop}; empty for the shared roles,
+ *     such as {@code outbox_writer}, whose names do not belong to one installation of the server
  */
 public record Roles(String suffix) {
 
@@ -33,7 +34,10 @@ public record Roles(String suffix) {
       """;
 
   /**
-   * The format string of a DO block. The block runs the SQL of the first argument. If that fails because a role already exists, it runs the SQL of the second argument instead. This is needed because another installation can create the shared roles after the command has planned its changes, but before it executes them.
+   * The format string of a DO block. The block runs the SQL of the first argument. If that fails
+   * because a role already exists, it runs the SQL of the second argument instead. This is needed
+   * because another installation can create the shared roles after the command has planned its
+   * changes, but before it executes them.
    */
   private static final String UNLESS_TAKEN =
       """
@@ -154,7 +158,8 @@ public record Roles(String suffix) {
   }
 
   /**
-   * Whether the installation's tables belong to a role other than its owner role, although they still have their grants to these roles. Some restores from a dump leave that state.
+   * Whether the installation's tables belong to a role other than its owner role, although they
+   * still have their grants to these roles. Some restores from a dump leave that state.
    */
   public boolean haveLostOwnership(PostgresDatabase database) throws SQLException {
     return database.holds(

@@ -16,7 +16,9 @@ import org.outboxconnect.storeadmin.Finding;
 public final class ServerRisks {
 
   /**
-   * Finds the slots whose connector PostgreSQL has chosen as a synchronous standby. The query finds nothing unless the current role has pg_read_all_stats, because PostgreSQL hides {@code sync_state} from other roles.
+   * Finds the slots whose connector PostgreSQL has chosen as a synchronous standby. The query finds
+   * nothing unless the current role has pg_read_all_stats, because PostgreSQL hides {@code
+   * sync_state} from other roles.
    */
   private static final String SYNCHRONOUS =
       """
@@ -51,7 +53,8 @@ public final class ServerRisks {
               "Depending on the version, decoding can skip events, fail or crash the server (docs/compatibility.md)",
               "update PostgreSQL to %d.%d or newer".formatted(major, minimum)));
     }
-    // idle_replication_slot_timeout exists from PostgreSQL 18 on. On older servers, the query returns null.
+    // idle_replication_slot_timeout exists from PostgreSQL 18 on. On older servers, the query
+    // returns null.
     String timeout =
         database.text("SELECT nullif(current_setting('idle_replication_slot_timeout', true), '0')");
     if (timeout != null) {

@@ -39,7 +39,8 @@ public final class Sql {
     List<String> statements = new ArrayList<>();
     statements.add("SET outbox.table_name = " + literal(table) + ";");
     for (String path : paths) {
-      // Split the file before each DO block. PostgreSQL lets a DO block commit only if it is sent as a statement by itself.
+      // Split the file before each DO block. PostgreSQL lets a DO block commit only if it is sent
+      // as a statement by itself.
       statements.addAll(List.of(read(path).split("(?m)^(?=DO \\$block\\$)", -1)));
     }
     return statements;

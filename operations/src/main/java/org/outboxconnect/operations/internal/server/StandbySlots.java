@@ -23,7 +23,10 @@ public final class StandbySlots {
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
   /**
-   * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL 17 has added are read through JSON, so that the query also runs on older servers. The pg_failover_slots extension has its own list of standby slots, and can be configured to wait for only some of them. Its list counts only if the extension waits for all entries.
+   * Reads the state of each physical slot that the outbox's slots wait for. Columns that PostgreSQL
+   * 17 has added are read through JSON, so that the query also runs on older servers. The
+   * pg_failover_slots extension has its own list of standby slots, and can be configured to wait
+   * for only some of them. Its list counts only if the extension waits for all entries.
    */
   private static final String ENTRIES =
       """
@@ -139,7 +142,9 @@ public final class StandbySlots {
   }
 
   /**
-   * Returns the connected standbys whose copy of the outbox's failover slot is not proven to keep up with the slot on the primary. If a copy seems to be missing or stale, this method watches it for up to 90 seconds.
+   * Returns the connected standbys whose copy of the outbox's failover slot is not proven to keep
+   * up with the slot on the primary. If a copy seems to be missing or stale, this method watches it
+   * for up to 90 seconds.
    */
   public List<Entry> doubtfulCopies() throws SQLException {
     return watch(StandbyCopy.PATIENCE, each -> each.last.copy.isSuspect() && !hasFollowed(each))
@@ -151,7 +156,10 @@ public final class StandbySlots {
   }
 
   /**
-   * Whether a standby's copy of the slot is healthy although its last reading looks stale. That is the case if the copy was level with the primary's slot at the first reading, or has advanced since. Advancing is enough, because a stale slot never moves, whereas a healthy copy under load may never be seen level with the primary's slot.
+   * Whether a standby's copy of the slot is healthy although its last reading looks stale. That is
+   * the case if the copy was level with the primary's slot at the first reading, or has advanced
+   * since. Advancing is enough, because a stale slot never moves, whereas a healthy copy under load
+   * may never be seen level with the primary's slot.
    */
   private static boolean hasFollowed(Watched entry) {
     return entry.last.copy == StandbyCopy.STALE
@@ -159,7 +167,10 @@ public final class StandbySlots {
             || !Objects.equals(entry.first.catalogXmin, entry.last.catalogXmin));
   }
 
-  /** Reads the standby slots repeatedly, until {@code isUndecided} holds for none of them or the time is up. Returns the first and the last reading of each slot. */
+  /**
+   * Reads the standby slots repeatedly, until {@code isUndecided} holds for none of them or the
+   * time is up. Returns the first and the last reading of each slot.
+   */
   private List<Watched> watch(Duration patience, Predicate<Watched> isUndecided)
       throws SQLException {
     long deadline = System.nanoTime() + patience.toNanos();
@@ -196,7 +207,9 @@ public final class StandbySlots {
             row.getObject("catalog_age", Long.class),
             row.getLong("own_age"),
             row.getLong("oldest_age"));
-    // Treat the copy's state as unknown if nothing reads the outbox's slot. That slot then stands still, so a stale slot on the standby, which also stands still, can look like a copy that keeps up.
+    // Treat the copy's state as unknown if nothing reads the outbox's slot. That slot then stands
+    // still, so a stale slot on the standby, which also stands still, can look like a copy that
+    // keeps up.
     boolean isHidden = fault != null || (copy == StandbyCopy.FOLLOWS && !row.getBoolean("is_read"));
     return new Entry(
         setting,

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Warns the user when a commit of the running command is waiting for a synchronous standby. PostgreSQL lets such a
- * commit wait without a limit, and sends the client no message.
+ * Warns the user when a commit of the running command is waiting for a synchronous standby.
+ * PostgreSQL lets such a commit wait without a limit, and sends the client no message.
  */
 public final class StandbyWatch implements AutoCloseable {
 
@@ -40,7 +40,10 @@ public final class StandbyWatch implements AutoCloseable {
   private final Consumer<String> warnings;
   private String previousCommits = "";
 
-  /** Starts to watch. The first check runs after two seconds, so a command that ends sooner opens no extra connection. */
+  /**
+   * Starts to watch. The first check runs after two seconds, so a command that ends sooner opens no
+   * extra connection.
+   */
   public StandbyWatch(PostgresDatabase database, Consumer<String> warnings) {
     this.database = database;
     this.warnings = warnings;
@@ -54,7 +57,8 @@ public final class StandbyWatch implements AutoCloseable {
     try {
       wait = read();
     } catch (SQLException unreadable) {
-      // Ignore the failure. If the server is unreachable, the command itself reports that. The role's connection limit may also have refused only this extra connection.
+      // Ignore the failure. If the server is unreachable, the command itself reports that. The
+      // role's connection limit may also have refused only this extra connection.
       return;
     }
     if (wait.standbys.isEmpty()) {

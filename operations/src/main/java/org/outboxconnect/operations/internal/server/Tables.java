@@ -13,8 +13,8 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.schema.internal.SchemaPart;
 
 /**
- * The tables of a database, and which of them are "ours", which means that an installation of Outbox Connect has created them. Reading them needs no
- * privilege.
+ * The tables of a database, and which of them are "ours", which means that an installation of
+ * Outbox Connect has created them. Reading them needs no privilege.
  */
 public record Tables(List<Table> all) {
 

@@ -19,7 +19,9 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
  * Selects the pgoutput messages that may be events, using the connector's own {@link
- * OutboxChanges}. If it is unclear whether a message is an event, the message is kept, and the connector decides when it reads the spilled message. An example is the rows of a backup table, which could still be registered as an outbox before the connector reads them.
+ * OutboxChanges}. If it is unclear whether a message is an event, the message is kept, and the
+ * connector decides when it reads the spilled message. An example is the rows of a backup table,
+ * which could still be registered as an outbox before the connector reads them.
  */
 final class Changes {
 
@@ -36,7 +38,10 @@ final class Changes {
   private static final long UNREGISTERED = 0;
 
   /**
-   * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of a registered outbox. The name is checked in addition to the OID because the connector recognizes an outbox by name. The name that the WAL records for a table may since have passed to another table.
+   * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of a
+   * registered outbox. The name is checked in addition to the OID because the connector recognizes
+   * an outbox by name. The name that the WAL records for a table may since have passed to another
+   * table.
    */
   private static final String OF_TABLE =
       """
@@ -48,7 +53,9 @@ final class Changes {
 
   /**
    * Returns the OID of the outbox that a message prefix names, 0 if it is not registered, or -1 if
-   * this slot's connector drops such messages. The last case exists because every slot receives all logical decoding messages of the database, including those that are not meant for its connector.
+   * this slot's connector drops such messages. The last case exists because every slot receives all
+   * logical decoding messages of the database, including those that are not meant for its
+   * connector.
    */
   private static final String OF_PREFIX =
       """
@@ -62,7 +69,8 @@ final class Changes {
    * A message to store.
    *
    * @param outbox the OID of its registered table, or 0
-   * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and for a logical decoding message
+   * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and
+   *     for a logical decoding message
    */
   @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
   record Change(long outbox, String id, boolean isEvent, byte[] relation, byte[] message) {}
@@ -159,7 +167,8 @@ final class Changes {
   }
 
   /**
-   * Extracts the event ID from a logical decoding message. The recovery of a lost slot uses the ID to see that the event has been spilled, so that its safety copy need not be restored.
+   * Extracts the event ID from a logical decoding message. The recovery of a lost slot uses the ID
+   * to see that the event has been spilled, so that its safety copy need not be restored.
    */
   private static String idOf(PgOutput.Emitted emitted) {
     ByteBuffer content = emitted.content();

@@ -16,7 +16,8 @@ import org.outboxconnect.operations.internal.cli.Json;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Stores and deletes the safety copies of a slot's events. Versions of the outbox schema before V21 do not support safety copies.
+ * Stores and deletes the safety copies of a slot's events. Versions of the outbox schema before V21
+ * do not support safety copies.
  */
 final class Copies {
 
@@ -45,13 +46,18 @@ final class Copies {
   }
 
   /**
-   * Makes writers store safety copies from the next second on. Returns the LSN up to which earlier spills have already stored copies.
+   * Makes writers store safety copies from the next second on. Returns the LSN up to which earlier
+   * spills have already stored copies.
    */
   long start() throws SQLException {
     return note(null, null, true);
   }
 
-  /** Records that every event written before this time has been moved out of the slot or has a safety copy. If the slot is lost later, this shortens the period that is reported as a possible gap. */
+  /**
+   * Records that every event written before this time has been moved out of the slot or has a
+   * safety copy. If the slot is lost later, this shortens the period that is reported as a possible
+   * gap.
+   */
   void noteSecured(@Nullable OffsetDateTime time) throws SQLException {
     note(null, time, false);
   }
@@ -151,7 +157,10 @@ final class Copies {
     return Json.MAPPER.writeValueAsBytes(row);
   }
 
-  /** Deletes the copies of events that have left the slot, and stops before the deletions would write more than {@code budget} bytes of WAL. */
+  /**
+   * Deletes the copies of events that have left the slot, and stops before the deletions would
+   * write more than {@code budget} bytes of WAL.
+   */
   void deletePassed(long budget) throws SQLException {
     long batchBytes = (long) DELETED_PER_CALL * WAL_PER_DELETION;
     long deleted = areSupported ? DELETED_PER_CALL : 0;

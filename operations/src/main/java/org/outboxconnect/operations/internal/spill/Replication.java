@@ -8,7 +8,10 @@ import java.util.Optional;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
-/** Waits until the standbys have received what a spill has committed. The wait has a deadline, and no lock is held during it. */
+/**
+ * Waits until the standbys have received what a spill has committed. The wait has a deadline, and
+ * no lock is held during it.
+ */
 final class Replication {
 
   /** A standby that receives nothing for this long counts as down. */
@@ -17,7 +20,9 @@ final class Replication {
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
   /**
-   * Commits a transaction that changes nothing but waits for the synchronous standbys. A commit waits only if its transaction has written WAL, so the transaction emits a logical decoding message. It then rolls back to a savepoint, so that no reader of a slot sees the message.
+   * Commits a transaction that changes nothing but waits for the synchronous standbys. A commit
+   * waits only if its transaction has written WAL, so the transaction emits a logical decoding
+   * message. It then rolls back to a savepoint, so that no reader of a slot sees the message.
    */
   private static final String EMPTY_COMMIT =
       """
@@ -27,7 +32,9 @@ final class Replication {
       """;
 
   /**
-   * Thrown if a standby does not receive the WAL. The slot must then not advance. The standby lacks the rows in which the spill has stored the events, so a failover would lose the events that the slot has passed.
+   * Thrown if a standby does not receive the WAL. The slot must then not advance. The standby lacks
+   * the rows in which the spill has stored the events, so a failover would lose the events that the
+   * slot has passed.
    */
   static final class StandbyDown extends RuntimeException {
     private static final long serialVersionUID = 1;

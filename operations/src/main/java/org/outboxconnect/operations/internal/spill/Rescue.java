@@ -16,11 +16,19 @@ import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * Protects the events of one stalled slot from being lost, either by moving them into a table or by storing safety copies of them. <p>Storing events writes WAL, which the slot retains too. That uses up the slot's headroom, which is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. Each pass over the slot therefore has a WAL budget. A pass is followed by another pass, which moves the slot past the WAL that the previous pass has written.
+ * Protects the events of one stalled slot from being lost, either by moving them into a table or by
+ * storing safety copies of them.
+ *
+ * <p>Storing events writes WAL, which the slot retains too. That uses up the slot's headroom, which
+ * is the WAL that may still be written before the slot exceeds {@code max_slot_wal_keep_size}. Each
+ * pass over the slot therefore has a WAL budget. A pass is followed by another pass, which moves
+ * the slot past the WAL that the previous pass has written.
  */
 final class Rescue implements AutoCloseable {
 
-  /** If a pass has written less WAL than this, another pass to release that WAL is not worthwhile. */
+  /**
+   * If a pass has written less WAL than this, another pass to release that WAL is not worthwhile.
+   */
   private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
   /**
@@ -32,7 +40,9 @@ final class Rescue implements AutoCloseable {
   private static final int OPEN_TRANSACTION_POLLS = 20;
 
   /**
-   * Lists the open transactions and snapshots of other sessions, and the prepared transactions. Snapshots are included because a transaction whose snapshot predates the request to store safety copies does not see that request.
+   * Lists the open transactions and snapshots of other sessions, and the prepared transactions.
+   * Snapshots are included because a transaction whose snapshot predates the request to store
+   * safety copies does not see that request.
    */
   private static final String TRANSACTIONS_AND_SNAPSHOTS =
       """
@@ -78,7 +88,8 @@ final class Rescue implements AutoCloseable {
   /**
    * Waits until the standbys have everything that is committed.
    *
-   * @throws Replication.StandbyDown if a standby does not catch up, in which case the slot must not be advanced
+   * @throws Replication.StandbyDown if a standby does not catch up, in which case the slot must not
+   *     be advanced
    */
   void requireStandbys() throws SQLException, InterruptedException {
     slot.flush();

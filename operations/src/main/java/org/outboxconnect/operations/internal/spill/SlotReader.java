@@ -79,13 +79,17 @@ final class SlotReader implements AutoCloseable {
   }
 
   /**
-   * Returns the LSN to which the slot may be advanced, provided that the caller has stored every transaction before the one that {@link #next} returned last.
+   * Returns the LSN to which the slot may be advanced, provided that the caller has stored every
+   * transaction before the one that {@link #next} returned last.
    */
   long reached() {
     return reached;
   }
 
-  /** Returns the next committed transaction that has changes to store, or null once the slot has been read up to the LSN {@code until}. */
+  /**
+   * Returns the next committed transaction that has changes to store, or null once the slot has
+   * been read up to the LSN {@code until}.
+   */
   Transactions.@Nullable Committed next(long until, Diagnosis whenIdle)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
     long idleSince = System.nanoTime();
@@ -137,7 +141,8 @@ final class SlotReader implements AutoCloseable {
   void finishAt(long lsn) throws SQLException, InterruptedException {
     long since = System.nanoTime();
     while (slot.confirmedLsn() < lsn) {
-      // Read and discard the pending messages. If nobody reads them, the server cannot finish sending a large transaction.
+      // Read and discard the pending messages. If nobody reads them, the server cannot finish
+      // sending a large transaction.
       while (stream.readPending() != null) {}
       pause(since, "the server has not moved the slot");
     }

@@ -109,7 +109,9 @@ public final class SpillCommand extends Subcommand {
 
   /**
    * Warns that {@code --above auto} spills nothing while {@code max_slot_wal_keep_size} is
-   * unlimited. This is a warning and not an error, because unlimited is PostgreSQL's default, and the Helm chart runs this command on a schedule. Those runs must not fail on a server with default settings.
+   * unlimited. This is a warning and not an error, because unlimited is PostgreSQL's default, and
+   * the Helm chart runs this command on a schedule. Those runs must not fail on a server with
+   * default settings.
    */
   private void warnOfUnlimitedWal(Context context, Set<String> slots) throws SQLException {
     context
@@ -193,7 +195,8 @@ public final class SpillCommand extends Subcommand {
         && isAuto()
         && retained <= threshold
         && !StalledSlot.isLost(context.database(), slot.name)) {
-      // The slot cannot be spilled. While it is below the threshold, give a warning instead of failing, because the Helm chart schedules this command for every
+      // The slot cannot be spilled. While it is below the threshold, give a warning instead of
+      // failing, because the Helm chart schedules this command for every
       // connector, even for one whose slot can never be spilled.
       context.output().warning(StalledSlot.refusal(slot.name, obstacle).toLine());
       results.add(new Result(slot.name, "refused", 0, 0, retained));

@@ -14,7 +14,10 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.postgresql.PGConnection;
 import org.postgresql.replication.PGReplicationStream;
 
-/** Represents a slot that may be stalled. This class watches whether the slot advances, takes it over from the connector that reads it, and releases its WAL. */
+/**
+ * Represents a slot that may be stalled. This class watches whether the slot advances, takes it
+ * over from the connector that reads it, and releases its WAL.
+ */
 final class StalledSlot {
 
   private static final String OWN =
@@ -68,7 +71,8 @@ final class StalledSlot {
   }
 
   @Nullable String obstacle() throws SQLException {
-    // Check two_phase here, because the SQL function outbox_spill_obstacle checks it only from schema version V21 on.
+    // Check two_phase here, because the SQL function outbox_spill_obstacle checks it only from
+    // schema version V21 on.
     return database.holds("SELECT two_phase" + OWN, name)
         ? "it decodes prepared transactions (two_phase), whose events can still be rolled back"
         : database.text("SELECT outbox_spill_obstacle(?::text)", name);
@@ -112,9 +116,14 @@ final class StalledSlot {
   }
 
   /**
-   * Whether the slot's reader is up to date or is reducing its lag. The lag is the amount of WAL that the reader has not confirmed yet. Returns false if that lag is about to invalidate the slot. The slot advances in steps, one for each confirmation, and its lag grows between them. The method therefore compares only lags that it has measured just after a step.
+   * Whether the slot's reader is up to date or is reducing its lag. The lag is the amount of WAL
+   * that the reader has not confirmed yet. Returns false if that lag is about to invalidate the
+   * slot. The slot advances in steps, one for each confirmation, and its lag grows between them.
+   * The method therefore compares only lags that it has measured just after a step.
    *
-   * @param threshold the lag in bytes that needs no spill. It is negative if the command has no threshold. In that case, a connector that is sending spilled events also counts as catching up, although the slot stands still
+   * @param threshold the lag in bytes that needs no spill. It is negative if the command has no
+   *     threshold. In that case, a connector that is sending spilled events also counts as catching
+   *     up, although the slot stands still
    */
   boolean isCatchingUp(Duration patience, long threshold, Consumer<String> messages)
       throws SQLException, InterruptedException {
@@ -155,7 +164,8 @@ final class StalledSlot {
 
   /**
    * Whether the slot retains three quarters of its WAL limit, and its lag accounts for at least
-   * half of that WAL. The second condition excludes a slot whose WAL is mostly retained for an open transaction, because taking that slot from its connector would release little.
+   * half of that WAL. The second condition excludes a slot whose WAL is mostly retained for an open
+   * transaction, because taking that slot from its connector would release little.
    */
   private boolean isUrgent() throws SQLException {
     long limit = limit(database);
@@ -187,7 +197,8 @@ final class StalledSlot {
     long deadline = System.nanoTime() + TAKEOVER.toNanos();
     while (true) {
       try {
-        // Advance the slot to its confirmed position before streaming. Without this step, the server would decode confirmed transactions again, and write large ones to its disk.
+        // Advance the slot to its confirmed position before streaming. Without this step, the
+        // server would decode confirmed transactions again, and write large ones to its disk.
         Queries.run(replication, ADVANCE, name);
         return stream(replication, name, mayStream);
       } catch (SQLException e) {
@@ -231,12 +242,15 @@ final class StalledSlot {
         .withSlotOption("publication_names", publication)
         .withSlotOption("messages", true)
         .withStatusInterval(24, TimeUnit.HOURS)
-        .withAutomaticFlush(false) // Automatic flushing would confirm events that are not stored yet.
+        .withAutomaticFlush(
+            false) // Automatic flushing would confirm events that are not stored yet.
         .start();
   }
 
   /**
-   * Terminates the process that has the slot, if it is a WAL sender. Any other process that has the slot is running a slot recovery or a connector's check of the slot, and releases the slot by itself.
+   * Terminates the process that has the slot, if it is a WAL sender. Any other process that has the
+   * slot is running a slot recovery or a connector's check of the slot, and releases the slot by
+   * itself.
    */
   private void endReader() throws SQLException {
     try {
@@ -258,7 +272,9 @@ final class StalledSlot {
 
   /**
    * Makes PostgreSQL log its running transactions twice, so that {@code restart_lsn} can move past
-   * the transactions that have ended. Two records are needed, because {@code restart_lsn} moves to a running-transactions record only once PostgreSQL sees that no open transaction began before that record.
+   * the transactions that have ended. Two records are needed, because {@code restart_lsn} moves to
+   * a running-transactions record only once PostgreSQL sees that no open transaction began before
+   * that record.
    */
   void logRunningTransactions() throws SQLException, InterruptedException {
     if (database.holds(
@@ -273,36 +289,49 @@ final class StalledSlot {
   }
 
   /**
-   * Makes PostgreSQL log its running transactions, by creating a temporary slot and dropping it again. PostgreSQL writes that record before the creation waits for anything, and the creation needs no privilege but REPLICATION.
+   * Makes PostgreSQL log its running transactions, by creating a temporary slot and dropping it
+   * again. PostgreSQL writes that record before the creation waits for anything, and the creation
+   * needs no privilege but REPLICATION.
    */
   private void createAndDropSlot() {
     try {
       database.executeScript(
           "SELECT set_config('lock_timeout', '200ms', true); SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot(('outbox_spill_' || pg_backend_pid())::name, 'pgoutput', true)");
     } catch (SQLException ignored) {
-      // The creation has timed out while waiting for an open transaction, or no slot is free. Ignore that, because the server logs its running transactions every
+      // The creation has timed out while waiting for an open transaction, or no slot is free.
+      // Ignore that, because the server logs its running transactions every
       // 15 seconds anyway.
     }
   }
 
-  /** Flushes the WAL, including earlier asynchronous commits, by committing a write. The write is the record that a spill has checked the slot. */
+  /**
+   * Flushes the WAL, including earlier asynchronous commits, by committing a write. The write is
+   * the record that a spill has checked the slot.
+   */
   void flush() throws SQLException {
     firstSpilled(true);
   }
 
   /**
    * Moves {@code restart_lsn} as far as possible, by advancing the slot to its confirmed position.
-   * While a reader streams the slot, {@code restart_lsn} moves by only one running-transactions record for each confirmation. Advancing the slot makes a second pass over the WAL, which moves it by all those records at once. That pass also removes the files that a failed reader has left on the server.
+   * While a reader streams the slot, {@code restart_lsn} moves by only one running-transactions
+   * record for each confirmation. Advancing the slot makes a second pass over the WAL, which moves
+   * it by all those records at once. That pass also removes the files that a failed reader has left
+   * on the server.
    */
   void releaseWal() throws SQLException, InterruptedException {
     for (int attempts = 20; attempts > 0 && isActive(); attempts--) {
-      Thread.sleep(POLL_MILLIS / 10); // The slot is active because the spill's WAL sender is still exiting, or because the connector has reconnected.
+      Thread.sleep(
+          POLL_MILLIS
+              / 10); // The slot is active because the spill's WAL sender is still exiting, or
+      // because the connector has reconnected.
     }
     try {
       database.execute(ADVANCE, name);
     } catch (SQLException e) {
       if (!isTakenByConnector(e)) {
-        // Rethrow unless the connector has taken the slot, in which case the connector's own reading makes the second pass over the WAL.
+        // Rethrow unless the connector has taken the slot, in which case the connector's own
+        // reading makes the second pass over the WAL.
         throw e;
       }
     }

@@ -16,14 +16,18 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 /**
  * Turns the messages of pgoutput into committed transactions.
  *
- * <p>With version 1 of the pgoutput protocol, the server writes a large transaction to its own disk until the
- * commit, even if it has no event. With version 2, it streams such a transaction in blocks before
- * the outcome is known, and each change names its subtransaction. This class reads version 2, and buffers the streamed changes until their transaction commits or rolls back. It converts them to the form of version 1, because that is what the connectors read.
+ * <p>With version 1 of the pgoutput protocol, the server writes a large transaction to its own disk
+ * until the commit, even if it has no event. With version 2, it streams such a transaction in
+ * blocks before the outcome is known, and each change names its subtransaction. This class reads
+ * version 2, and buffers the streamed changes until their transaction commits or rolls back. It
+ * converts them to the form of version 1, because that is what the connectors read.
  */
 final class Transactions implements AutoCloseable {
 
   /**
-   * Selects the given transaction IDs that were rolled back. The given IDs have 32 bits, but {@code pg_xact_status} takes 64-bit IDs. The query therefore converts each ID to the 64-bit value that has the same low 32 bits and is nearest to the server's newest transaction ID.
+   * Selects the given transaction IDs that were rolled back. The given IDs have 32 bits, but {@code
+   * pg_xact_status} takes 64-bit IDs. The query therefore converts each ID to the 64-bit value that
+   * has the same low 32 bits and is nearest to the server's newest transaction ID.
    */
   private static final String ROLLED_BACK =
       """
@@ -121,7 +125,8 @@ final class Transactions implements AutoCloseable {
         long endLsn = fields.getLong();
         return commit(new Identity(id, fields.getLong() + PgOutput.POSTGRES_EPOCH_MICROS, endLsn));
       }
-      case 'O' -> {} // Skip an origin message. The default branch cannot read it, because it has no transaction ID, even in a streamed block.
+      case 'O' -> {} // Skip an origin message. The default branch cannot read it, because it has no
+      // transaction ID, even in a streamed block.
       default -> {
         if (streaming == null) {
           return readWhole(message, lsn);
@@ -167,7 +172,9 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Discards the changes of a top-level transaction that was rolled back. It ignores the rollback of a subtransaction, because the server omits that message for some large subtransactions. Instead, {@link #commit} asks the server which subtransactions were rolled back.
+   * Discards the changes of a top-level transaction that was rolled back. It ignores the rollback
+   * of a subtransaction, because the server omits that message for some large subtransactions.
+   * Instead, {@link #commit} asks the server which subtransactions were rolled back.
    */
   private void rollBack(long transaction, long subtransaction) throws IOException {
     Pending pending = subtransaction == transaction ? open.remove(transaction) : null;

@@ -12,7 +12,9 @@ import org.outboxconnect.operations.internal.spill.Transactions.Identity;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Moves the events of a slot to {@code outbox_held}, in one pass. The events are stored in chunks, each of which consists of whole transactions. The slot advances past a chunk only after the chunk is committed and has reached the standbys.
+ * Moves the events of a slot to {@code outbox_held}, in one pass. The events are stored in chunks,
+ * each of which consists of whole transactions. The slot advances past a chunk only after the chunk
+ * is committed and has reached the standbys.
  */
 final class Transfer {
 
@@ -29,7 +31,8 @@ final class Transfer {
   private final Tally tally;
 
   /**
-   * The last transaction that an earlier pass has stored. The slot sends that transaction again if the earlier spill was interrupted before it had confirmed the transaction to the slot.
+   * The last transaction that an earlier pass has stored. The slot sends that transaction again if
+   * the earlier spill was interrupted before it had confirmed the transaction to the slot.
    */
   private final Identity spilledBefore;
 
@@ -38,7 +41,8 @@ final class Transfer {
   /**
    * Prepares one pass, and reads which transaction was spilled last.
    *
-   * @param store the connection that stores the events. It has {@code synchronous_commit=local}, so that a commit never holds its locks while it waits for a standby
+   * @param store the connection that stores the events. It has {@code synchronous_commit=local}, so
+   *     that a commit never holds its locks while it waits for a standby
    */
   Transfer(
       Connection store, StalledSlot slot, SlotReader reader, Replication replication, Tally tally)
@@ -61,7 +65,8 @@ final class Transfer {
    * Moves what has committed before an LSN, or as much as fits in the budget.
    *
    * @param budget the bytes of WAL that storing the events may write
-   * @return 0 if it has moved everything. If the budget was too small, the bytes of WAL that storing the next chunk or transaction would write
+   * @return 0 if it has moved everything. If the budget was too small, the bytes of WAL that
+   *     storing the next chunk or transaction would write
    */
   long run(long end, long budget, Progress progress)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -74,7 +79,9 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Commit the chunk only after reading past spilledBefore. If the slot sends that transaction again, an earlier pass has already stored everything up to it, and add() discards the chunk. Until then it is unknown whether that will happen.
+          // Commit the chunk only after reading past spilledBefore. If the slot sends that
+          // transaction again, an earlier pass has already stored everything up to it, and add()
+          // discards the chunk. Until then it is unknown whether that will happen.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

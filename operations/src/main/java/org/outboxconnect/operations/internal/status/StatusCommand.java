@@ -49,7 +49,9 @@ public final class StatusCommand extends Subcommand {
       """;
 
   /**
-   * Tells whether this role may call {@code outbox_copies_since}, which returns the time since which writers have been storing safety copies. Schema versions before V21 have neither copies nor that function.
+   * Tells whether this role may call {@code outbox_copies_since}, which returns the time since
+   * which writers have been storing safety copies. Schema versions before V21 have neither copies
+   * nor that function.
    */
   private static final String MAY_SEE_COPIES =
       "SELECT has_function_privilege(to_regprocedure('outbox_copies_since(regclass)'), 'EXECUTE')";
@@ -101,7 +103,10 @@ public final class StatusCommand extends Subcommand {
         context.hasConnect() ? " Connect was not asked: the instances include its tasks." : "");
   }
 
-  /** After the database has refused a status query, prints the errors that {@code outboxctl doctor} would report. They can show the cause, such as a missing index. */
+  /**
+   * After the database has refused a status query, prints the errors that {@code outboxctl doctor}
+   * would report. They can show the cause, such as a missing index.
+   */
   private static void warnOfCauses(Context context, StoreAdmin store, StoreAdminException failure) {
     try {
       Stream.concat(store.check().stream(), store.inspect().stream())
@@ -159,7 +164,9 @@ public final class StatusCommand extends Subcommand {
           "No outbox can be read", "grant %s to this role".formatted(context.role("monitor")));
     }
     report.addAdvice(monitor, limit != null);
-    // Let the problems of a one-table outbox change the exit code, unless the database also has an inbox. That exception keeps the exit code compatible with earlier releases, which overlooked the outbox in such a database and exited with 0.
+    // Let the problems of a one-table outbox change the exit code, unless the database also has an
+    // inbox. That exception keeps the exit code compatible with earlier releases, which overlooked
+    // the outbox in such a database and exited with 0.
     if (!oneTable.isEmpty() && !store.inbox().isInstalled()) {
       report.promoteAdvice();
     }
@@ -172,7 +179,11 @@ public final class StatusCommand extends Subcommand {
     return code;
   }
 
-  /** Runs the monitor's checks on a database that has no registry, and so may use the one-table setup. If the slot of an outbox table is unknown, it repeats the checks with the connectors from Kafka Connect, whose settings may name that slot. */
+  /**
+   * Runs the monitor's checks on a database that has no registry, and so may use the one-table
+   * setup. If the slot of an outbox table is unknown, it repeats the checks with the connectors
+   * from Kafka Connect, whose settings may name that slot.
+   */
   private MonitorView pollForOneTable(Context context) {
     MonitorView monitor = poll(context, List.of());
     if (!monitor.tablesWithoutSlot().isEmpty() && context.hasConnect()) {

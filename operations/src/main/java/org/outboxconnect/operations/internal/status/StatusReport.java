@@ -24,7 +24,11 @@ final class StatusReport {
 
   private static final String DELAYED = FindingKind.OLDEST_UNPUBLISHED_TOO_OLD.rule();
 
-  /** The schema of the installation that is being reported. The hints of findings that are added while it is set name this schema in the commands that they suggest. It is null if those commands need no schema. */
+  /**
+   * The schema of the installation that is being reported. The hints of findings that are added
+   * while it is set name this schema in the commands that they suggest. It is null if those
+   * commands need no schema.
+   */
   @Nullable String schema;
 
   private final List<Note> findings = new ArrayList<>();
@@ -52,7 +56,8 @@ final class StatusReport {
   record ConsumerRow(String consumer, long deadLetters, Instant oldest, boolean estimated) {}
 
   /**
-   * An outbox whose writers are storing safety copies. This is not a finding, because if the relay is behind, its delay is already reported as a finding.
+   * An outbox whose writers are storing safety copies. This is not a finding, because if the relay
+   * is behind, its delay is already reported as a finding.
    */
   record CopiesRow(String outbox, Instant safetyCopiesSince) {}
 
@@ -109,7 +114,10 @@ final class StatusReport {
     List<String> of(String outbox) throws SQLException;
   }
 
-  /** Extends the findings of an outbox with causes that are specific to one kind of store, such as a PostgreSQL standby that holds back the slot. */
+  /**
+   * Extends the findings of an outbox with causes that are specific to one kind of store, such as a
+   * PostgreSQL standby that holds back the slot.
+   */
   interface Causes {
     List<Finding> explain(String outbox, List<Finding> found) throws SQLException;
   }
@@ -122,7 +130,8 @@ final class StatusReport {
       String name = all.get(i).name();
       OutboxAdmin.Status status = states.get(i);
       OutboxAdmin.Relay relay = status.relay();
-      // An outbox without a relay is a spare if another outbox has a relay. This is normal, because the migrations always create the table outbox, even where only other outboxes are used.
+      // An outbox without a relay is a spare if another outbox has a relay. This is normal, because
+      // the migrations always create the table outbox, even where only other outboxes are used.
       boolean isSpare =
           !relay.isSetUp() && states.stream().anyMatch(other -> other.relay().isSetUp());
       outboxes.add(
@@ -157,7 +166,9 @@ final class StatusReport {
   }
 
   /**
-   * Adds the problems that the monitor's rules find and that this command has not found itself. They are reported as advice, which does not affect the exit code. This keeps the exit code compatible with earlier releases.
+   * Adds the problems that the monitor's rules find and that this command has not found itself.
+   * They are reported as advice, which does not affect the exit code. This keeps the exit code
+   * compatible with earlier releases.
    *
    * @param hasOwnDelayLimit whether {@code --max-delay} replaces the monitor's threshold
    */
@@ -182,7 +193,10 @@ final class StatusReport {
     advice.add(finding);
   }
 
-  /** Whether any outbox is relayed through a slot. If so, the report says that it has not checked trends, such as a slot that is filling up. */
+  /**
+   * Whether any outbox is relayed through a slot. If so, the report says that it has not checked
+   * trends, such as a slot that is filling up.
+   */
   private boolean hasSlots() {
     return outboxes.stream().anyMatch(row -> List.of("cdc", "one_table").contains(row.relay()));
   }

@@ -12,12 +12,15 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 
 /**
- * Finds the event that blocks a pending event, which is an undelivered event that is parked or waiting. Its memory use grows only with the number of parked
- * events.
+ * Finds the event that blocks a pending event, which is an undelivered event that is parked or
+ * waiting. Its memory use grows only with the number of parked events.
  */
 final class Blockers {
 
-  /** One line of the summary that counts the parked and waiting events by the reason, topic and aggregate type of the event that blocks them. */
+  /**
+   * One line of the summary that counts the parked and waiting events by the reason, topic and
+   * aggregate type of the event that blocks them.
+   */
   record Group(
       String outbox,
       String reason,
@@ -67,7 +70,9 @@ final class Blockers {
   }
 
   /**
-   * Returns the event that blocks the given event. Call this method for all events in order, because it remembers the earlier ones. It returns the given event itself if that event is parked or waits for its topic, and null if it waits only for the relay.
+   * Returns the event that blocks the given event. Call this method for all events in order,
+   * because it remembers the earlier ones. It returns the given event itself if that event is
+   * parked or waits for its topic, and null if it waits only for the relay.
    */
   @Nullable Pending next(Pending event) {
     if (event.state() == State.HOLDS_TOPIC) {

@@ -9,7 +9,10 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
-/** The command-line options that select parked events by reason, topic and aggregate type, which are columns of {@code parked list --group}. */
+/**
+ * The command-line options that select parked events by reason, topic and aggregate type, which are
+ * columns of {@code parked list --group}.
+ */
 final class CauseFilter {
 
   @Option(

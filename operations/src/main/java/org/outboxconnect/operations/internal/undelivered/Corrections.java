@@ -28,10 +28,17 @@ import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import picocli.CommandLine.Option;
 
-/** The options with which the retry commands correct an event, and the code that applies those corrections. */
+/**
+ * The options with which the retry commands correct an event, and the code that applies those
+ * corrections.
+ */
 final class Corrections {
 
-  /** The parts of an {@link Envelope} that can be corrected. An event that names its own topic stores an envelope in the column payload, which wraps the event's value together with these parts. */
+  /**
+   * The parts of an {@link Envelope} that can be corrected. An event that names its own topic
+   * stores an envelope in the column payload, which wraps the event's value together with these
+   * parts.
+   */
   private static final List<String> PARTS = List.of("topic", "partition", "key", "timestamp");
 
   private static final String CONTENT_TYPE = "content-type";
@@ -176,7 +183,10 @@ final class Corrections {
   }
 
   /**
-   * Returns the corrected headers. If the payload is not JSON, the result keeps the header that marks the payload's format. It then also keeps two more of the original headers, unless the correction sets them: the content type, and {@link Envelope#SENT_AT}, which says whether a Kafka record's timestamp is only the time at which the application sent it.
+   * Returns the corrected headers. If the payload is not JSON, the result keeps the header that
+   * marks the payload's format. It then also keeps two more of the original headers, unless the
+   * correction sets them: the content type, and {@link Envelope#SENT_AT}, which says whether a
+   * Kafka record's timestamp is only the time at which the application sent it.
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {

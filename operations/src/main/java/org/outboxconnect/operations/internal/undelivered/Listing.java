@@ -12,7 +12,10 @@ final class Listing {
   @Option(names = "--limit", paramLabel = "N", description = "The most rows to show. Default: 100.")
   private int limit = 100;
 
-  /** Returns the number of rows to fetch. It is one more than is shown, so that {@link #print} can tell whether there are further rows. */
+  /**
+   * Returns the number of rows to fetch. It is one more than is shown, so that {@link #print} can
+   * tell whether there are further rows.
+   */
   long fetchSize() {
     if (limit < 1) {
       throw CommandException.usage("--limit is less than 1", "give a positive number");

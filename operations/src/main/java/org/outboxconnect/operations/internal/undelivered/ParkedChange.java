@@ -22,7 +22,11 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Mixin;
 
-/** The base class of the commands {@code parked retry} and {@code parked discard}. It selects the events to change in each outbox. A waiting event is an undelivered event that is not parked itself, for example because it is held behind a parked event. */
+/**
+ * The base class of the commands {@code parked retry} and {@code parked discard}. It selects the
+ * events to change in each outbox. A waiting event is an undelivered event that is not parked
+ * itself, for example because it is held behind a parked event.
+ */
 abstract class ParkedChange extends Subcommand {
   @Mixin Selection selection = new Selection();
   @Mixin private CauseFilter filter = new CauseFilter();
@@ -110,7 +114,8 @@ abstract class ParkedChange extends Subcommand {
   }
 
   /**
-   * Looks for waiting events among the IDs given on the command line. Returns the IDs of those that the command can change, and warns of those that stay blocked.
+   * Looks for waiting events among the IDs given on the command line. Returns the IDs of those that
+   * the command can change, and warns of those that stay blocked.
    */
   private List<String> namedWaiting(Plan plan, PendingEvents events, Set<String> parked) {
     Set<String> named = Set.copyOf(selection.ids());

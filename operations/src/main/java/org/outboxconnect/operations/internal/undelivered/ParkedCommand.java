@@ -103,7 +103,9 @@ public final class ParkedCommand {
       if (recorded == null
           && type != null
           && type.startsWith(Envelope.TYPE_PREFIX)
-          && type.length() < Limits.AGGREGATE_TYPE_LENGTH) { // A type of the maximum length may hold a truncated topic name.
+          && type.length()
+              < Limits.AGGREGATE_TYPE_LENGTH) { // A type of the maximum length may hold a truncated
+        // topic name.
         return type.substring(Envelope.TYPE_PREFIX.length());
       }
       return recorded;
@@ -206,7 +208,8 @@ public final class ParkedCommand {
     @Override
     void planParked(Plan plan, String outbox, ParkedEvents events, List<String> ids) {
       if (!corrections.isEmpty()) {
-        // Compute all corrections without storing them, so that an invalid correction is refused before anything has changed.
+        // Compute all corrections without storing them, so that an invalid correction is refused
+        // before anything has changed.
         ids.forEach(id -> corrected(events, id));
         plan.step(
             "Correct %d parked event(s)".formatted(ids.size()),
@@ -220,7 +223,9 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Change the aggregate ID of only one event at a time. The new ID can fall into a bucket of another polling relay, which might not begin with the first of the changed events and so could send them out of order.
+      // Change the aggregate ID of only one event at a time. The new ID can fall into a bucket of
+      // another polling relay, which might not begin with the first of the changed events and so
+      // could send them out of order.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

@@ -22,7 +22,8 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 final class Quarantine {
 
   /**
-   * The most unresolved records that are read. A limit on their number is enough to bound the memory use, because only the headers of each record are kept.
+   * The most unresolved records that are read. A limit on their number is enough to bound the
+   * memory use, because only the headers of each record are kept.
    */
   private static final int MAX_RECORDS = 100_000;
 
@@ -38,9 +39,11 @@ final class Quarantine {
   /**
    * One quarantined record.
    *
-   * @param key identifies the record and its duplicates. If a retried event is quarantined again, its new record has a new key
+   * @param key identifies the record and its duplicates. If a retried event is quarantined again,
+   *     its new record has a new key
    * @param id the event ID, or {@code key} for a logical decoding message that held no event
-   * @param payload the payload in the form in which the outbox stores it; null unless the constructor's {@code keepPayload} accepts the event's ID
+   * @param payload the payload in the form in which the outbox stores it; null unless the
+   *     constructor's {@code keepPayload} accepts the event's ID
    */
   record Entry(
       String key,
@@ -55,7 +58,9 @@ final class Quarantine {
     }
 
     /**
-     * Returns the format of the payload. The quarantine record names the format in a header of its own, so the format is known even if the event's headers were too large to include in the record.
+     * Returns the format of the payload. The quarantine record names the format in a header of its
+     * own, so the format is known even if the event's headers were too large to include in the
+     * record.
      */
     PayloadFormat format() {
       PayloadFormat named = PayloadFormat.named(field("payload.format"));
@@ -118,7 +123,8 @@ final class Quarantine {
   }
 
   /**
-   * Whether an entry belongs to the outbox with this schema and table. An entry for a logical decoding message that held no event names no table, and counts for every outbox.
+   * Whether an entry belongs to the outbox with this schema and table. An entry for a logical
+   * decoding message that held no event names no table, and counts for every outbox.
    */
   private static boolean isFrom(List<String> origin, Entry entry) {
     return entry.field("rule") != null
@@ -153,7 +159,9 @@ final class Quarantine {
   }
 
   /**
-   * Returns the entry, completed with the columns that were too large for its Kafka record. The relay may have stored those columns in the table {@code outbox_quarantined}. If it has not, the entry is returned unchanged.
+   * Returns the entry, completed with the columns that were too large for its Kafka record. The
+   * relay may have stored those columns in the table {@code outbox_quarantined}. If it has not, the
+   * entry is returned unchanged.
    */
   Entry whole(Entry entry) throws SQLException {
     if (!mayBeKept(entry)) {
@@ -203,13 +211,17 @@ final class Quarantine {
   }
 
   /**
-   * Whether {@code outbox_status} counts quarantined events, although no unresolved record would remain in the topic after these entries are resolved.
+   * Whether {@code outbox_status} counts quarantined events, although no unresolved record would
+   * remain in the topic after these entries are resolved.
    */
   boolean isClearedBy(List<Entry> entries) {
     return reported > 0 && entries.size() == pending.size();
   }
 
-  /** Subtracts these entries from the count in {@code outbox_status}. When the count reaches zero, the monitor's alert about quarantined events ends. */
+  /**
+   * Subtracts these entries from the count in {@code outbox_status}. When the count reaches zero,
+   * the monitor's alert about quarantined events ends.
+   */
   void lowerCount(List<Entry> entries) throws SQLException {
     database.execute(
         "UPDATE outbox_registry SET quarantined_events = greatest(0, quarantined_events - ?) WHERE outbox_table = ?::regclass",

@@ -22,7 +22,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The commands for events that {@code OutboxGuard}, the SMT that validates events, has quarantined. */
+/**
+ * The commands for events that {@code OutboxGuard}, the SMT that validates events, has quarantined.
+ */
 @Command(
     name = "quarantine",
     description =
@@ -182,7 +184,8 @@ public final class QuarantineCommand {
         Action action)
         throws SQLException {
       Connection connection = database.connection();
-      connection.setAutoCommit(false); // After a failure, closing the connection rolls the transaction back.
+      connection.setAutoCommit(
+          false); // After a failure, closing the connection rolls the transaction back.
       quarantine.lowerCount(entries);
       Set<String> done = new HashSet<>();
       for (Entry entry : entries) {

@@ -34,7 +34,9 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
       """;
 
   /**
-   * Writes an event again, with its corrections. If the event still has a retained row in the outbox, this method replaces that row and takes the event's values from it. The row also has the values that were too large for the record in the quarantine topic.
+   * Writes an event again, with its corrections. If the event still has a retained row in the
+   * outbox, this method replaces that row and takes the event's values from it. The row also has
+   * the values that were too large for the record in the quarantine topic.
    */
   void write(Entry entry) throws SQLException {
     if (!Selection.isUuid(entry.id())) {
@@ -72,7 +74,10 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
 
   /**
    * Adapts the headers and the aggregate to a corrected topic or key. A new topic is added to the
-   * headers, so that the write function checks it. If the event stores a Kafka producer's record, as a send with {@code KafkaTemplate} does, its aggregate is derived from its topic and key. The event therefore moves to the aggregate of the new topic and key, and that aggregate decides its shard and its order.
+   * headers, so that the write function checks it. If the event stores a Kafka producer's record,
+   * as a send with {@code KafkaTemplate} does, its aggregate is derived from its topic and key. The
+   * event therefore moves to the aggregate of the new topic and key, and that aggregate decides its
+   * shard and its order.
    */
   private void follow(Envelope envelope, Map<String, String> event) throws SQLException {
     if (corrections.has("topic")) {
@@ -114,7 +119,9 @@ record Republisher(PostgresDatabase database, Outbox outbox, Corrections correct
     putIfPresent(event, "aggregate_id", entry.aggregateId());
     putIfPresent(event, "payload", entry.payload());
     if (entry.field("headers.length") == null) {
-      // The quarantine record has headers.length only if the event's headers were omitted for being too large. Without that field, missing headers mean that the column was NULL, so use an empty object.
+      // The quarantine record has headers.length only if the event's headers were omitted for being
+      // too large. Without that field, missing headers mean that the column was NULL, so use an
+      // empty object.
       event.putIfAbsent("headers", "{}");
     }
     return event;

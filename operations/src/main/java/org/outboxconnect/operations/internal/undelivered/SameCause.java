@@ -28,7 +28,9 @@ import org.outboxconnect.storeadmin.PendingEvents.State;
 import picocli.CommandLine.Option;
 
 /**
- * The option {@code --include-waiting} and its related options, which extend a selection of parked events to the waiting events that would provably fail in the same way. That is the case if a waiting event and a parked event agree in every property that the violated rule checks.
+ * The option {@code --include-waiting} and its related options, which extend a selection of parked
+ * events to the waiting events that would provably fail in the same way. That is the case if a
+ * waiting event and a parked event agree in every property that the violated rule checks.
  */
 final class SameCause {
 
@@ -71,7 +73,9 @@ final class SameCause {
    * Returns a predicate that selects the filter's events, and the waiting events that have the same
    * faults. The predicate needs the events' content.
    *
-   * @param isDiscard whether the events are to be discarded. If so, an event of a polling relay is selected only if a selected event blocks its aggregate. The others are left to the relay, whose current settings may accept them
+   * @param isDiscard whether the events are to be discarded. If so, an event of a polling relay is
+   *     selected only if a selected event blocks its aggregate. The others are left to the relay,
+   *     whose current settings may accept them
    */
   Predicate<Pending> widen(CauseFilter filter, PendingEvents events, boolean isDiscard) {
     Set<String> blocked = new HashSet<>();
@@ -91,7 +95,9 @@ final class SameCause {
                 .add(inputs(event.reason(), event));
           }
         });
-    // Check whether the selected events violate different limits, which one --max-bytes cannot describe. The reason record-size refers to the setting payload.max.bytes. All other size reasons refer to the topic's max.message.bytes.
+    // Check whether the selected events violate different limits, which one --max-bytes cannot
+    // describe. The reason record-size refers to the setting payload.max.bytes. All other size
+    // reasons refer to the topic's max.message.bytes.
     boolean mixesLimits = faults.containsKey("record-size") && faults.size() > 1;
     if (maxBytes != null
         && (mixesLimits || faults.values().stream().flatMap(Set::stream).distinct().count() > 1)) {
@@ -189,7 +195,9 @@ final class SameCause {
   }
 
   /**
-   * Whether the event is small enough not to violate a size limit. Only the value is measured, so an event that exceeds the limit only with its key and headers counts as fitting. Such an event is not selected, and is left to the relay.
+   * Whether the event is small enough not to violate a size limit. Only the value is measured, so
+   * an event that exceeds the limit only with its key and headers counts as fitting. Such an event
+   * is not selected, and is left to the relay.
    */
   private boolean fits(String reason, Pending event) {
     if (maxBytes == null || !(isSizeRule(reason) || isSizeRefusal(reason))) {

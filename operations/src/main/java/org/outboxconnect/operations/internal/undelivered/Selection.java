@@ -43,8 +43,9 @@ final class Selection {
   }
 
   /**
-   * Warns about each given ID that is not among the {@code found} ones, and so is not in the expected state, such as parked. That is not an error, because an earlier run may have
-   * resolved them.
+   * Warns about each given ID that is not among the {@code found} ones, and so is not in the
+   * expected state, such as parked. That is not an error, because an earlier run may have resolved
+   * them.
    */
   void warnOfMissing(Collection<String> found, String state, Plan plan) {
     ids().stream()

@@ -11,7 +11,8 @@ import org.outboxconnect.records.internal.header.Envelopes;
  * The value of a record, in a form that is safe to print.
  *
  * @param form text, base64, tombstone or unavailable
- * @param envelope for an event that names its own topic, that topic and the other parts of the record that are stored together with the value; null for other events
+ * @param envelope for an event that names its own topic, that topic and the other parts of the
+ *     record that are stored together with the value; null for other events
  */
 record Value(String form, @Nullable String text, @Nullable Envelope envelope) {
 

@@ -67,11 +67,12 @@ final class Format {
   }
 
   /**
-   * Formats one of the named numbers that support a slot's verdict. The end of its name gives the unit, so that the result is, for example, {@code confirmed lag
-   * 1.2 GiB}.
+   * Formats one of the named numbers that support a slot's verdict. The end of its name gives the
+   * unit, so that the result is, for example, {@code confirmed lag 1.2 GiB}.
    */
   static String evidence(Evidence evidence) {
-    // The name made_anew_seconds is part of the released JSON format and cannot change there, so only the page replaces it with a clearer name.
+    // The name made_anew_seconds is part of the released JSON format and cannot change there, so
+    // only the page replaces it with a clearer name.
     String name = evidence.name().replace("made_anew", "since_recreated").replace('_', ' ');
     if (name.endsWith(" bytes")) {
       return name.replaceFirst("bytes$", Human.bytes(evidence.value()));

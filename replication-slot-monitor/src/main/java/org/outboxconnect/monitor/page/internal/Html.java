@@ -21,7 +21,8 @@ public final class Html {
   private static final String RESOURCES = "/org/outboxconnect/monitor/page/";
 
   /**
-   * The style sheet, with Unix line ends. Browsers normalize line ends before they hash a style sheet, so with other line ends their hash would differ from {@link #STYLE_HASH}.
+   * The style sheet, with Unix line ends. Browsers normalize line ends before they hash a style
+   * sheet, so with other line ends their hash would differ from {@link #STYLE_HASH}.
    */
   static final String STYLE = read("status.css").replace("\r\n", "\n");
 

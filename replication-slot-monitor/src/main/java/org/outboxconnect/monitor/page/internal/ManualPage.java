@@ -5,7 +5,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Markdown file bundled in the jar. The URL {@code /docs/a/b.md} serves the repository's file {@code docs/a/b.md} or, if that is not bundled, its file {@code a/b.md}.
+ * A Markdown file bundled in the jar. The URL {@code /docs/a/b.md} serves the repository's file
+ * {@code docs/a/b.md} or, if that is not bundled, its file {@code a/b.md}.
  *
  * @param file its path in the repository
  */

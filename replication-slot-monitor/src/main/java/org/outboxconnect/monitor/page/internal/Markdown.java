@@ -17,7 +17,10 @@ import org.commonmark.node.Text;
 import org.commonmark.parser.Parser;
 import org.commonmark.renderer.html.HtmlRenderer;
 
-/** Converts Markdown to HTML. Only this class uses commonmark, so that library is not loaded until a page is first converted. */
+/**
+ * Converts Markdown to HTML. Only this class uses commonmark, so that library is not loaded until a
+ * page is first converted.
+ */
 final class Markdown extends AbstractVisitor {
 
   private static final List<Extension> EXTENSIONS =

@@ -46,7 +46,9 @@ public final class Overview {
     return Html.render(JtestatusGenerated::render, this);
   }
 
-  /** Returns the overall severity, which the page's headline and the icon of its browser tab show. */
+  /**
+   * Returns the overall severity, which the page's headline and the icon of its browser tab show.
+   */
   Level level() {
     Level floor = outboxes.isEmpty() && slots.isEmpty() ? Level.INFO : Level.OK;
     return Stream.of(

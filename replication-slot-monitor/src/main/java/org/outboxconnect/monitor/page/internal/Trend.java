@@ -13,7 +13,8 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.status.SlotStatus;
 
 /**
- * The chart of a slot's retained WAL, in a box of 320 by 80. Only the history is drawn to scale on the time axis. The forecast, which is a line to the size limit, has a fixed width.
+ * The chart of a slot's retained WAL, in a box of 320 by 80. Only the history is drawn to scale on
+ * the time axis. The forecast, which is a line to the size limit, has a fixed width.
  *
  * @param points at least two, oldest first
  * @param limit the size limit in bytes, if the slot is forecast to reach it
@@ -39,7 +40,10 @@ record Trend(List<Point> points, @Nullable Double limit) {
     }
     List<Point> points =
         IntStream.rangeClosed(0, last)
-            .filter(i -> (last - i) % (last / MAX_POINTS + 1) == 0) // Thins out the points, but always keeps the newest.
+            .filter(
+                i ->
+                    (last - i) % (last / MAX_POINTS + 1)
+                        == 0) // Thins out the points, but always keeps the newest.
             .mapToObj(i -> point(known.get(i), known.get(last)))
             .toList();
     return new Trend(points, limit(slot, points.get(points.size() - 1).bytes()));

@@ -23,8 +23,9 @@ import org.outboxconnect.smt.internal.plugin.PayloadMarker;
 import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
- * Builds a record for the quarantine topic that contains only strings and fits the producer's size limit. A value that is
- * too long is replaced by its length and SHA-256. Used on one thread for one record.
+ * Builds a record for the quarantine topic that contains only strings and fits the producer's size
+ * limit. A value that is too long is replaced by its length and SHA-256. Used on one thread for one
+ * record.
  */
 final class FlatRecord {
 
@@ -66,14 +67,19 @@ final class FlatRecord {
   }
 
   /**
-   * Adds a value whose text was derived from the given original bytes, for example as Base64. If the value has to be left out, the length and hash that replace it are those of the original bytes.
+   * Adds a value whose text was derived from the given original bytes, for example as Base64. If
+   * the value has to be left out, the length and hash that replace it are those of the original
+   * bytes.
    */
   void piece(String name, String text, byte[] original) {
     pieces.put(name, text);
     originals.put(name, original);
   }
 
-  /** Declares the format in which the payload column stores the value, such as Base64 for a binary payload, so that the converter decodes it. A value that does not have this format stays text. */
+  /**
+   * Declares the format in which the payload column stores the value, such as Base64 for a binary
+   * payload, so that the converter decodes it. A value that does not have this format stays text.
+   */
   void valueHasFormat(PayloadFormat stored) {
     String value = pieces.get(VALUE);
     if (stored != PayloadFormat.JSON && value != null && stored.isStoredAs(value)) {
@@ -83,13 +89,16 @@ final class FlatRecord {
     }
   }
 
-  /** Adds a header that is never left out. Its text must therefore not exceed a few hundred bytes. */
+  /**
+   * Adds a header that is never left out. Its text must therefore not exceed a few hundred bytes.
+   */
   void header(String name, String text) {
     kept.addString(PREFIX + name, text);
   }
 
   /**
-   * Builds the record to send instead of the given record. The new record does not keep the key and the partition of the given record.
+   * Builds the record to send instead of the given record. The new record does not keep the key and
+   * the partition of the given record.
    *
    * @param maxBytes the limit for key, value and headers together, at least {@link
    *     RuleSettings#LEAST_BYTES}

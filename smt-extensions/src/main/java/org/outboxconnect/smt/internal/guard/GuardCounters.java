@@ -11,7 +11,11 @@ import org.outboxconnect.records.internal.guard.Rule;
 import org.outboxconnect.smt.internal.plugin.PluginCounters;
 import org.outboxconnect.smt.internal.row.ProbeFilter;
 
-/** The counters of the SMT {@code OutboxGuard}. They also report the first occurrence of each violated rule and of each dropped operation, so that the guard logs a warning only once for each. Thread-safe. */
+/**
+ * The counters of the SMT {@code OutboxGuard}. They also report the first occurrence of each
+ * violated rule and of each dropped operation, so that the guard logs a warning only once for each.
+ * Thread-safe.
+ */
 public final class GuardCounters {
 
   private static final String OTHER = "other";
@@ -65,7 +69,10 @@ public final class GuardCounters {
     return seen.add(rule);
   }
 
-  /** Counts an update, delete or other change that was dropped, and returns true if it is the first dropped change with this operation. */
+  /**
+   * Counts an update, delete or other change that was dropped, and returns true if it is the first
+   * dropped change with this operation.
+   */
   public boolean dropped(String operation) {
     String known = dropped.containsKey(operation) ? operation : OTHER;
     Objects.requireNonNull(dropped.get(known)).increment();

@@ -10,7 +10,9 @@ import org.outboxconnect.smt.internal.row.GuardHost;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
 /**
- * Builds the quarantine records of events that cannot be sent. Such a record has all columns of the row, and the reason why the event cannot be sent. It consists only of strings, so any string converter can write it. Immutable.
+ * Builds the quarantine records of events that cannot be sent. Such a record has all columns of the
+ * row, and the reason why the event cannot be sent. It consists only of strings, so any string
+ * converter can write it. Immutable.
  *
  * @param topic the quarantine topic
  * @param maxBytes the limit for such a record's key, value and headers together
@@ -34,7 +36,10 @@ public record Quarantine(String topic, int maxBytes) {
     return replacement;
   }
 
-  /** Returns the quarantine record to send in place of a logical decoding message that is not a valid event. */
+  /**
+   * Returns the quarantine record to send in place of a logical decoding message that is not a
+   * valid event.
+   */
   public <R extends ConnectRecord<R>> R take(
       R record, LogicalMessage message, Violation violation) {
     FlatRecord flat = new FlatRecord(record.headers());

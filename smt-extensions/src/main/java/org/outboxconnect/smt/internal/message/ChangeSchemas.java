@@ -17,7 +17,8 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
   /**
    * Creates the schemas.
    *
-   * @param message the schema of a logical decoding message, from which the schemas of the fields {@code source} and {@code transaction} are taken
+   * @param message the schema of a logical decoding message, from which the schemas of the fields
+   *     {@code source} and {@code transaction} are taken
    * @param topic the topic that Debezium gives the table's changes before they are routed
    */
   static ChangeSchemas of(Schema message, String topic) {
@@ -65,7 +66,8 @@ record ChangeSchemas(String topic, Schema key, Schema row, Schema envelope) {
   }
 
   /**
-   * Builds the insert's change event without its source, transaction and time. The caller copies those from the logical decoding message.
+   * Builds the insert's change event without its source, transaction and time. The caller copies
+   * those from the logical decoding message.
    */
   Struct insertOf(MessageRow event, Struct emptyRow) {
     Struct after =

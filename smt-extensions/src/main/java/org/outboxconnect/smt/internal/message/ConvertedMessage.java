@@ -3,8 +3,8 @@ package org.outboxconnect.smt.internal.message;
 import org.apache.kafka.connect.source.SourceRecord;
 
 /**
- * The change record for a logical decoding message that the connector's task has already converted to an insert, before the SMTs run. {@code OutboxMessage} counts it
- * as converted.
+ * The change record for a logical decoding message that the connector's task has already converted
+ * to an insert, before the SMTs run. {@code OutboxMessage} counts it as converted.
  */
 public final class ConvertedMessage extends SourceRecord {
 

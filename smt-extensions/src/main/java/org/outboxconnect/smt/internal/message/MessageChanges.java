@@ -11,10 +11,13 @@ import org.outboxconnect.smt.internal.wal.MessageRow;
 import org.outboxconnect.smt.internal.wal.MessageTable;
 
 /**
- * Converts a logical decoding message that holds an event into the change record that Debezium would produce for an insert of the same event into the outbox table.
+ * Converts a logical decoding message that holds an event into the change record that Debezium
+ * would produce for an insert of the same event into the outbox table.
  *
  * <p>Schemas are created once per outbox, because later SMTs recognize a table by the identity of
- * its schema. Only the schemas of the last few outboxes are cached. The outbox name comes from the message's prefix, and any database role can write messages with arbitrary prefixes, so an unlimited cache could grow without bound. Thread-safe.
+ * its schema. Only the schemas of the last few outboxes are cached. The outbox name comes from the
+ * message's prefix, and any database role can write messages with arbitrary prefixes, so an
+ * unlimited cache could grow without bound. Thread-safe.
  */
 public final class MessageChanges {
 
@@ -31,7 +34,9 @@ public final class MessageChanges {
   }
 
   /**
-   * Creates a builder that calls the given function to create the nested structs of a change record, which are the row and the source. Connect validates each of these structs when it is put into the change record.
+   * Creates a builder that calls the given function to create the nested structs of a change
+   * record, which are the row and the source. Connect validates each of these structs when it is
+   * put into the change record.
    */
   public MessageChanges(Function<Schema, Struct> structs) {
     this.structs = structs;
@@ -75,7 +80,8 @@ public final class MessageChanges {
             case "table" -> table.table();
             default -> source.get(field);
           };
-      if (value != null) { // skip nulls: each put is costly, as it validates and builds an error text
+      if (value
+          != null) { // skip nulls: each put is costly, as it validates and builds an error text
         copy.put(field, value);
       }
     }

@@ -12,13 +12,18 @@ import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
  * Carries an event's {@link PayloadFormat} from its row to {@code OutboxConverter}, as a Connect
- * header. The row's column {@code headers} has a marker if the payload is binary or a tombstone. The connector's task copies this marker to a header of the record only if its connector uses that converter. If an SMT finds the marker in the row but not in the record, nothing would decode the payload, and its stored text would be published instead of the real value.
+ * header. The row's column {@code headers} has a marker if the payload is binary or a tombstone.
+ * The connector's task copies this marker to a header of the record only if its connector uses that
+ * converter. If an SMT finds the marker in the row but not in the record, nothing would decode the
+ * payload, and its stored text would be published instead of the real value.
  */
 public final class PayloadMarker {
 
   private PayloadMarker() {}
 
-  /** Returns the format that the marker in a record's headers names, or JSON if there is no marker. */
+  /**
+   * Returns the format that the marker in a record's headers names, or JSON if there is no marker.
+   */
   public static PayloadFormat inRecord(Headers headers) {
     Header header = headers.isEmpty() ? null : headers.lastWithName(PayloadFormat.MARKER);
     return header == null ? PayloadFormat.JSON : PayloadFormat.named(header.value());
@@ -32,7 +37,9 @@ public final class PayloadMarker {
   }
 
   /**
-   * Adds the marker for this format. If the event was written as a Kafka record through {@code OutboxProducer}, this also adds one header that carries all headers of that original record. They are not added as separate headers, because Connect's header converter would alter them.
+   * Adds the marker for this format. If the event was written as a Kafka record through {@code
+   * OutboxProducer}, this also adds one header that carries all headers of that original record.
+   * They are not added as separate headers, because Connect's header converter would alter them.
    */
   public static void addTo(
       Headers headers, PayloadFormat format, Envelope.@Nullable Original original) {
@@ -45,7 +52,8 @@ public final class PayloadMarker {
   /**
    * Checks that the converter will decode the row's payload.
    *
-   * @throws DataException if it will not. This happens whatever {@code on.violation} says, because the fault is in the connector's configuration and the event is valid.
+   * @throws DataException if it will not. This happens whatever {@code on.violation} says, because
+   *     the fault is in the connector's configuration and the event is valid.
    */
   public static void requireNoted(OutboxRow row, Headers headers) {
     PayloadFormat format = HeaderSet.formatOf(row.textIfAny(Column.HEADERS));
@@ -54,7 +62,10 @@ public final class PayloadMarker {
     }
   }
 
-  /** Creates the error for a binary payload or a tombstone that the connector is not configured to publish. */
+  /**
+   * Creates the error for a binary payload or a tombstone that the connector is not configured to
+   * publish.
+   */
   public static DataException unsupported(Object event, PayloadFormat format) {
     return new DataException(
         "Cannot send %s: it %s, which this connector cannot carry. The event is not lost. [Hint: use OutboxCdcSource or PollingOutboxSource with value.converter=org.outboxconnect.connect.OutboxConverter, as in connector-configs]"

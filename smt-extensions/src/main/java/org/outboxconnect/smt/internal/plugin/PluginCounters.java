@@ -7,9 +7,9 @@ import org.apache.kafka.common.metrics.Gauge;
 import org.apache.kafka.common.metrics.PluginMetrics;
 
 /**
- * Counts what a plugin does, for the lifetime of the plugin. Connect shows the counters as metrics of the
- * group {@code plugins}, tagged with connector, task and alias, and removes them when it closes the
- * plugin. Outside a worker they still count, but are not exposed.
+ * Counts what a plugin does, for the lifetime of the plugin. Connect shows the counters as metrics
+ * of the group {@code plugins}, tagged with connector, task and alias, and removes them when it
+ * closes the plugin. Outside a worker they still count, but are not exposed.
  *
  * <p>Counters are declared while the plugin is constructed; adding to one is safe for use by many
  * threads.
@@ -17,7 +17,8 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 public final class PluginCounters {
 
   /**
-   * The highest value of the tag {@code start}, which {@link #showIn} adds after failed starts of a task. It is high enough for many failed starts while a setting is being corrected.
+   * The highest value of the tag {@code start}, which {@link #showIn} adds after failed starts of a
+   * task. It is high enough for many failed starts while a setting is being corrected.
    */
   private static final int MOST_STARTS = 1_000;
 
@@ -38,7 +39,8 @@ public final class PluginCounters {
   /**
    * Declares one of several counters that have the same name and differ in their tags.
    *
-   * @param tags the tags, whose values must come from a small fixed set. They must not include the tags that Connect adds itself: connector, task and transformation.
+   * @param tags the tags, whose values must come from a small fixed set. They must not include the
+   *     tags that Connect adds itself: connector, task and transformation.
    */
   public LongAdder counter(String name, String description, Map<String, String> tags) {
     return counters.computeIfAbsent(

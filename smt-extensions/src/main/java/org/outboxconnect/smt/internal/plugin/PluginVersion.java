@@ -7,7 +7,9 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The version that our plugins report to Connect. It comes from a resource that the build fills in. If that resource is missing, this class throws instead of guessing a version, which also makes the build's tests fail.
+ * The version that our plugins report to Connect. It comes from a resource that the build fills in.
+ * If that resource is missing, this class throws instead of guessing a version, which also makes
+ * the build's tests fail.
  */
 public final class PluginVersion {
 

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.PriorHeaders;
 
-/** Adapts the headers of a Connect record to {@link PriorHeaders}, so that code that does not depend on Connect can read them. */
+/**
+ * Adapts the headers of a Connect record to {@link PriorHeaders}, so that code that does not depend
+ * on Connect can read them.
+ */
 public record RecordHeaders(Headers headers) implements PriorHeaders {
 
   @Override
@@ -29,7 +32,9 @@ public record RecordHeaders(Headers headers) implements PriorHeaders {
   }
 
   /**
-   * Returns a copy of the headers with the given set added, and without the headers that the set replaces. If the replaced headers were kept, a header would have two values when {@code OutboxHeaders} is applied to a record again.
+   * Returns a copy of the headers with the given set added, and without the headers that the set
+   * replaces. If the replaced headers were kept, a header would have two values when {@code
+   * OutboxHeaders} is applied to a record again.
    */
   public Headers with(HeaderSet set) {
     Headers result = new ConnectHeaders();

@@ -6,7 +6,9 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
- * Stops a plugin whose folder has jars of several releases. This check is not in {@link PluginVersion}, because that class could be loaded from an older jar in the folder, which lacks the check.
+ * Stops a plugin whose folder has jars of several releases. This check is not in {@link
+ * PluginVersion}, because that class could be loaded from an older jar in the folder, which lacks
+ * the check.
  */
 public final class SingleRelease {
 
@@ -15,7 +17,10 @@ public final class SingleRelease {
 
   private SingleRelease() {}
 
-  /** Throws a {@link ConnectException} if the plugin's folder has jars of several releases. The message names the releases and their jars. */
+  /**
+   * Throws a {@link ConnectException} if the plugin's folder has jars of several releases. The
+   * message names the releases and their jars.
+   */
   public static void require() {
     if (MIXED.isPresent()) {
       throw new ConnectException(MIXED.get().message());

@@ -14,7 +14,8 @@ public sealed interface Captured {
   /**
    * A change of an outbox table that adds no row.
    *
-   * @param operation Debezium's code for the change, such as {@code u} (update), {@code d} (delete) or {@code t} (truncate)
+   * @param operation Debezium's code for the change, such as {@code u} (update), {@code d} (delete)
+   *     or {@code t} (truncate)
    * @param table schema and name
    */
   record NoInsert(String operation, String table) implements Captured {}

@@ -59,7 +59,10 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Reads a value without the column's DEFAULT, which Connect would substitute for an SQL NULL. Connect can read a value without its default only by the field's name, which costs a map lookup. The method therefore makes the faster read first, and reads by name only if the result is the schema's default object.
+   * Reads a value without the column's DEFAULT, which Connect would substitute for an SQL NULL.
+   * Connect can read a value without its default only by the field's name, which costs a map
+   * lookup. The method therefore makes the faster read first, and reads by name only if the result
+   * is the schema's default object.
    */
   private @Nullable Object value(Field field) {
     Object value = row.get(field);
@@ -118,7 +121,8 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Whether the ID is short and printable. A table without our constraints can have IDs of any length and content, which must not flood a log.
+   * Whether the ID is short and printable. A table without our constraints can have IDs of any
+   * length and content, which must not flood a log.
    */
   private static boolean isLegible(String id) {
     return id.length() <= LONGEST_ID && id.chars().allMatch(c -> c > ' ' && c <= '~');

@@ -13,15 +13,18 @@ import org.outboxconnect.records.internal.row.Column;
 
 /**
  * Locates the parts of a row in the change events of one captured table, which need not be an
- * outbox. Debezium's classes are not visible from another plugin folder, so the schema of Debezium's change events (the envelope) is recognized by its name and fields.
+ * outbox. Debezium's classes are not visible from another plugin folder, so the schema of
+ * Debezium's change events (the envelope) is recognized by its name and fields.
  */
 final class CapturedTable {
 
   private static final String ENVELOPE_SUFFIX = ".Envelope";
 
   /**
-   * These two columns identify an outbox. If a table lacks one of the other outbox columns, for example because of the publication's column list, its events must fail with an error that names the column. If the table were treated as
-   * an unrelated table, its events would go to Debezium's topic for the table, where no consumer expects them, while the task stays RUNNING.
+   * These two columns identify an outbox. If a table lacks one of the other outbox columns, for
+   * example because of the publication's column list, its events must fail with an error that names
+   * the column. If the table were treated as an unrelated table, its events would go to Debezium's
+   * topic for the table, where no consumer expects them, while the task stays RUNNING.
    */
   private static final List<String> SIGNATURE = List.of("aggregate_type", "aggregate_id");
 

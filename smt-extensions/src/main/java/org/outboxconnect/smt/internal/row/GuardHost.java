@@ -4,11 +4,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services that the task of {@code OutboxCdcSource} provides to the SMT {@code OutboxGuard}. Connect gives an SMT no access to the task, but runs the SMT on the task's thread, so the task passes this object in a thread-local variable.
+ * The services that the task of {@code OutboxCdcSource} provides to the SMT {@code OutboxGuard}.
+ * Connect gives an SMT no access to the task, but runs the SMT on the task's thread, so the task
+ * passes this object in a thread-local variable.
  *
- * @param validates whether the task parks invalid events, so that no invalid event reaches the guard
- * @param keeper stores the complete event in the database if the event is too large for its quarantine record; it throws if it cannot store the event
- * @param remedy the instruction with which an error message tells the operator how to get past an event that has failed the task
+ * @param validates whether the task parks invalid events, so that no invalid event reaches the
+ *     guard
+ * @param keeper stores the complete event in the database if the event is too large for its
+ *     quarantine record; it throws if it cannot store the event
+ * @param remedy the instruction with which an error message tells the operator how to get past an
+ *     event that has failed the task
  */
 public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String remedy) {
 
@@ -25,7 +30,8 @@ public record GuardHost(boolean validates, Consumer<CapturedRow> keeper, String 
   }
 
   /**
-   * Returns the current thread's host, or a host that does nothing if the thread does not belong to a task of {@code OutboxCdcSource}.
+   * Returns the current thread's host, or a host that does nothing if the thread does not belong to
+   * a task of {@code OutboxCdcSource}.
    */
   public static GuardHost current() {
     GuardHost host = CURRENT.get();

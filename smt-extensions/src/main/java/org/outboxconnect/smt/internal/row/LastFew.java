@@ -13,7 +13,8 @@ import java.util.function.IntFunction;
 public final class LastFew<E> {
 
   /**
-   * The maximum number of entries. The cache is used for the schemas of tables, and a connector needs fewer entries than this: it reads a table or two, each with one schema at a time.
+   * The maximum number of entries. The cache is used for the schemas of tables, and a connector
+   * needs fewer entries than this: it reads a table or two, each with one schema at a time.
    */
   public static final int CAPACITY = 16;
 

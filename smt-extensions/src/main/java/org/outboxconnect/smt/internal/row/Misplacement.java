@@ -8,7 +8,11 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 import org.slf4j.Logger;
 
-/** Warns once when events pass through an SMT that does not recognise them, either because Debezium's EventRouter transform has already routed them, or because their table has other column names than an outbox. Thread-safe. */
+/**
+ * Warns once when events pass through an SMT that does not recognise them, either because
+ * Debezium's EventRouter transform has already routed them, or because their table has other column
+ * names than an outbox. Thread-safe.
+ */
 public final class Misplacement {
 
   private static final List<String> AGGREGATE_ID =

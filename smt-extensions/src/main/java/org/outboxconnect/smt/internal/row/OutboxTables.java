@@ -8,7 +8,10 @@ import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes outbox inserts among a connector's records. The analysis of the last few record schemas is cached. The cache compares schemas by identity, because comparing their content would cost more than the cache saves. That works because a connector uses one schema object per table until the table changes.
+ * Recognizes outbox inserts among a connector's records. The analysis of the last few record
+ * schemas is cached. The cache compares schemas by identity, because comparing their content would
+ * cost more than the cache saves. That works because a connector uses one schema object per table
+ * until the table changes.
  *
  * <p>Thread-safe: if two threads meet a new schema at once, both inspect it, and one result is
  * kept.
@@ -36,8 +39,9 @@ public final class OutboxTables {
   /**
    * Classifies the record.
    *
-   * @throws DataException for a captured change of a table that is not an outbox; the message names that table. Such a record would otherwise go to Debezium's topic for that table while the task stays RUNNING, or be
-   *     dropped silently
+   * @throws DataException for a captured change of a table that is not an outbox; the message names
+   *     that table. Such a record would otherwise go to Debezium's topic for that table while the
+   *     task stays RUNNING, or be dropped silently
    */
   public Captured capturedBy(ConnectRecord<?> record) {
     if (!(record.value() instanceof Struct change)) {
@@ -53,7 +57,9 @@ public final class OutboxTables {
       return new Captured.Insert(row);
     }
     String operation = table.operationOf(change);
-    if (!table.isOutbox() || isInsert(operation)) { // An insert gets here only if it has no row, which Debezium never sends.
+    if (!table.isOutbox()
+        || isInsert(
+            operation)) { // An insert gets here only if it has no row, which Debezium never sends.
       throw table.foreign(change);
     }
     return new Captured.NoInsert(operation, table.nameIn(change));
@@ -67,7 +73,9 @@ public final class OutboxTables {
 
   /**
    * Whether the operation adds a row. A snapshot read ({@code r}) counts as an insert: the snapshot
-   * was requested, and EventRouter routes it like an insert. If ignored, it would end up on Debezium's topic for the table, where no event consumer sees it. Consumers detect duplicates by their ID.
+   * was requested, and EventRouter routes it like an insert. If ignored, it would end up on
+   * Debezium's topic for the table, where no event consumer sees it. Consumers detect duplicates by
+   * their ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

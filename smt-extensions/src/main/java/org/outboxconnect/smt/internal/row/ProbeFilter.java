@@ -33,7 +33,9 @@ public final class ProbeFilter {
   }
 
   /**
-   * Whether the row is a probe. A real event that was written with an earlier release may have the same aggregate type and event type as a probe, so the payload and the aggregate ID must match too.
+   * Whether the row is a probe. A real event that was written with an earlier release may have the
+   * same aggregate type and event type as a probe, so the payload and the aggregate ID must match
+   * too.
    */
   private static boolean isProbe(CapturedRow row) {
     return "outbox-probe".equals(row.textIfAny(Column.AGGREGATE_TYPE))

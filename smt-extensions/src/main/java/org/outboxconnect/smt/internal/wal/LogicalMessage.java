@@ -37,7 +37,8 @@ public final class LogicalMessage {
 
   /**
    * Returns the message that a record holds. Empty for a record that is not a Debezium logical
-   * decoding message, and for a message whose prefix does not address an outbox, such as a heartbeat that is written as a message.
+   * decoding message, and for a message whose prefix does not address an outbox, such as a
+   * heartbeat that is written as a message.
    */
   public static Optional<LogicalMessage> forOutbox(ConnectRecord<?> record) {
     if (record.value() instanceof Struct change
@@ -102,7 +103,8 @@ public final class LogicalMessage {
   }
 
   /**
-   * Returns a copy of the content as it was written. The content can be any bytes, and can be empty.
+   * Returns a copy of the content as it was written. The content can be any bytes, and can be
+   * empty.
    *
    * @throws DataException if Debezium delivers it as text, which is caused by the connector's
    *     settings and not by the message
@@ -134,7 +136,10 @@ public final class LogicalMessage {
     return lsn == null ? null : lsn.toString();
   }
 
-  /** Names the message by prefix (escaped, and cut if long), topic and position, for logs and errors. */
+  /**
+   * Names the message by prefix (escaped, and cut if long), topic and position, for logs and
+   * errors.
+   */
   @Override
   public String toString() {
     String lsn = logSequenceNumber();

@@ -6,9 +6,10 @@ import org.outboxconnect.records.internal.header.JsonCursor;
 import org.outboxconnect.records.internal.header.JsonSyntaxException;
 
 /**
- * The columns of one event as {@code outbox_emit} writes them into a logical decoding message: one JSON object with
- * these six members in this order, and no whitespace between them. The last two members, headers and payload, are in the text format of jsonb.
- * Headers and payload are copied verbatim, never reformatted.
+ * The columns of one event as {@code outbox_emit} writes them into a logical decoding message: one
+ * JSON object with these six members in this order, and no whitespace between them. The last two
+ * members, headers and payload, are in the text format of jsonb. Headers and payload are copied
+ * verbatim, never reformatted.
  *
  * <p>Nothing else is accepted as an event: no other order, no whitespace between members, no extra
  * or missing member, no byte before or after. A text that differs was not written by {@code
@@ -32,7 +33,9 @@ public record MessageRow(
 
   /**
    * The deepest nesting that is accepted. PostgreSQL's jsonb parser is recursive. It runs out of
-   * stack before 20,000 levels by default, and before 76,000 levels with the highest {@code max_stack_depth} that a process with 8 MB of stack allows. Text that is nested more deeply cannot have come from a jsonb value, and would break consumers' parsers.
+   * stack before 20,000 levels by default, and before 76,000 levels with the highest {@code
+   * max_stack_depth} that a process with 8 MB of stack allows. Text that is nested more deeply
+   * cannot have come from a jsonb value, and would break consumers' parsers.
    */
   static final int MAX_DEPTH = 80_000;
 
@@ -87,7 +90,10 @@ public record MessageRow(
     return true;
   }
 
-  /** Names the event by its id. It omits the other columns, because event content must not appear in logs. */
+  /**
+   * Names the event by its id. It omits the other columns, because event content must not appear in
+   * logs.
+   */
   @Override
   public String toString() {
     return "event [%s]".formatted(id);

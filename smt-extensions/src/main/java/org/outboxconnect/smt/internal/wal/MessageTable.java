@@ -4,8 +4,8 @@ import java.util.Optional;
 import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 
 /**
- * The outbox that a logical decoding message was written for. Its name comes from the message's prefix, which
- * anybody who may connect to the database can choose.
+ * The outbox that a logical decoding message was written for. Its name comes from the message's
+ * prefix, which anybody who may connect to the database can choose.
  *
  * @param schema name of the schema
  * @param table name of the table
@@ -18,7 +18,8 @@ public record MessageTable(String schema, String table) {
   private static final int MAX_LENGTH = 63;
 
   /**
-   * Whether a prefix addresses an outbox. This ignores case, as Debezium does when it filters messages by their prefix.
+   * Whether a prefix addresses an outbox. This ignores case, as Debezium does when it filters
+   * messages by their prefix.
    */
   public static boolean isMeantBy(String prefix) {
     return OutboxChanges.isMeantForOutbox(prefix);

@@ -32,7 +32,8 @@ final class PrintableText {
 
   /** Whether every character of the text is printable. */
   static boolean isPrintable(String text) {
-    for (int at = 0; at < text.length(); ) { // a loop is cheaper than a stream, and this runs for every message
+    for (int at = 0;
+        at < text.length(); ) { // a loop is cheaper than a stream, and this runs for every message
       int codePoint = text.codePointAt(at);
       if (!TerminalText.prints(codePoint)) {
         return false;

@@ -13,7 +13,9 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates change events in Debezium's format for fallback rows and for the direct reader, which decodes the WAL without Debezium. They contain only the fields that the SMTs read, which is enough for the SMTs to produce the same bytes as from Debezium's own events.
+ * Creates change events in Debezium's format for fallback rows and for the direct reader, which
+ * decodes the WAL without Debezium. They contain only the fields that the SMTs read, which is
+ * enough for the SMTs to produce the same bytes as from Debezium's own events.
  */
 public final class ChangeEvents {
 
@@ -117,7 +119,8 @@ public final class ChangeEvents {
   }
 
   /**
-   * Creates the change event of a row that was read from its table. The row has no position in the slot's stream, so its record gets the position of the previous record as its offset.
+   * Creates the change event of a row that was read from its table. The row has no position in the
+   * slot's stream, so its record gets the position of the previous record as its offset.
    */
   public SourceRecord fallbackRow(Table table, @Nullable Object[] values, Position previous) {
     return row(
@@ -130,7 +133,8 @@ public final class ChangeEvents {
     return record(topicPrefix + ".message", change, streamed("", "", position), position);
   }
 
-  @SuppressWarnings("ReferenceEquality") // Only this class creates records with that schema instance.
+  @SuppressWarnings(
+      "ReferenceEquality") // Only this class creates records with that schema instance.
   public static boolean isHeartbeat(SourceRecord record) {
     return record.valueSchema() == HEARTBEAT_VALUE;
   }
@@ -149,7 +153,9 @@ public final class ChangeEvents {
   }
 
   /**
-   * Returns the envelope, which is the schema of a change event, with an outbox's usual column definitions. Debezium makes every column optional if it cannot find the table, and this method undoes that. If Debezium has found the table, the envelope is returned unchanged.
+   * Returns the envelope, which is the schema of a change event, with an outbox's usual column
+   * definitions. Debezium makes every column optional if it cannot find the table, and this method
+   * undoes that. If Debezium has found the table, the envelope is returned unchanged.
    */
   public static Schema withOutboxColumns(Schema envelope) {
     Schema row = envelope.field("after").schema();

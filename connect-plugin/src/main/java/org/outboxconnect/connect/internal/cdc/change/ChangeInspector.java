@@ -33,14 +33,19 @@ public final class ChangeInspector implements EventInspector {
   private static final List<String> SENT_COLUMNS = List.of("aggregate_id", "event_type", "headers");
 
   /**
-   * Finds the ID and aggregate type at the start of a logical decoding message, without parsing the rest. It is needed for a message that {@code ChangeFilter} has not converted to a row, and that the SMT {@code OutboxMessage} parses later.
+   * Finds the ID and aggregate type at the start of a logical decoding message, without parsing the
+   * rest. It is needed for a message that {@code ChangeFilter} has not converted to a row, and that
+   * the SMT {@code OutboxMessage} parses later.
    */
   private static final Pattern MESSAGE_START =
       Pattern.compile("\\{\"id\":\"([^\"]*)\",\"aggregate_type\":\"([^\"]*)\"");
 
   private static final int MESSAGE_START_BYTES = 320;
 
-  /** The bytes that a logical decoding message needs for the event's ID, the JSON member names and the punctuation. They do not count towards the event's size. */
+  /**
+   * The bytes that a logical decoding message needs for the event's ID, the JSON member names and
+   * the punctuation. They do not count towards the event's size.
+   */
   private static final int MESSAGE_FRAME_BYTES = 121;
 
   private static final Pattern NOT_IN_NAMES = Pattern.compile("[^\\w.-]");
@@ -160,9 +165,13 @@ public final class ChangeInspector implements EventInspector {
   }
 
   /**
-   * Returns the {@link Envelope} that wraps the payload of an event with an explicit topic, or null if the record has none. The result is also null until {@link PayloadFormats#note} has noted the record's format in its headers.
+   * Returns the {@link Envelope} that wraps the payload of an event with an explicit topic, or null
+   * if the record has none. The result is also null until {@link PayloadFormats#note} has noted the
+   * record's format in its headers.
    */
-  @SuppressWarnings("ReferenceEquality") // The cache compares records by identity, because equals costs more than parsing a record again.
+  @SuppressWarnings(
+      "ReferenceEquality") // The cache compares records by identity, because equals costs more than
+  // parsing a record again.
   @Nullable Envelope envelopeOf(SourceRecord record) {
     PayloadFormat format = PayloadMarker.inRecord(record.headers());
     if (format != PayloadFormat.BYTES) {
@@ -188,12 +197,16 @@ public final class ChangeInspector implements EventInspector {
     try {
       return name(connector.topicOf(route));
     } catch (IllegalArgumentException invalidRouter) {
-      return route; // The error can be ignored here, because the SMT EventRouter reports its own invalid settings.
+      return route; // The error can be ignored here, because the SMT EventRouter reports its own
+      // invalid settings.
     }
   }
 
   /**
-   * Whether the record is a test event, which {@code outboxctl} writes to check delivery. A malformed logical decoding message never counts as a test event, even if it begins like one. A test event may be left out, whereas a malformed message must reach {@code OutboxGuard}, the SMT that validates events.
+   * Whether the record is a test event, which {@code outboxctl} writes to check delivery. A
+   * malformed logical decoding message never counts as a test event, even if it begins like one. A
+   * test event may be left out, whereas a malformed message must reach {@code OutboxGuard}, the SMT
+   * that validates events.
    */
   public static boolean isTestEvent(SourceRecord record) {
     return TopicNaming.TEST_TYPE.equals(text(record, "aggregate_type", 2))

@@ -6,7 +6,10 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Debezium puts into a column's schema besides its type. A converter with schemas enabled writes this information into each record, including the key, whose bytes select the partition. It must therefore be the same whether an event comes from Debezium, from the direct reader (which decodes the WAL without Debezium) or from a query of a table.
+ * What Debezium puts into a column's schema besides its type. A converter with schemas enabled
+ * writes this information into each record, including the key, whose bytes select the partition. It
+ * must therefore be the same whether an event comes from Debezium, from the direct reader (which
+ * decodes the WAL without Debezium) or from a query of a table.
  *
  * @param defaultSql the default expression, as the catalog prints it
  */
@@ -16,7 +19,10 @@ public record Column(boolean isRequired, @Nullable String defaultSql) {
 
   private static final Column REQUIRED = new Column(true, null);
 
-  /** The usual columns of an outbox table, by name. They are used when the real definition cannot be looked up, because the table was renamed or dropped. */
+  /**
+   * The usual columns of an outbox table, by name. They are used when the real definition cannot be
+   * looked up, because the table was renamed or dropped.
+   */
   public static final Map<String, Column> OF_AN_OUTBOX =
       Map.of(
           "id", REQUIRED,

@@ -17,7 +17,10 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.SchemaBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** The column types whose values the connector can convert without Debezium. Each conversion produces the same value as Debezium would. */
+/**
+ * The column types whose values the connector can convert without Debezium. Each conversion
+ * produces the same value as Debezium would.
+ */
 public enum ColumnType {
   TEXT,
   UUID,
@@ -29,7 +32,10 @@ public enum ColumnType {
   BIGINT,
   BYTEA,
 
-  /** Any other type, which none of an outbox's standard columns has. The value stays in PostgreSQL's text form, whereas Debezium would convert it. */
+  /**
+   * Any other type, which none of an outbox's standard columns has. The value stays in PostgreSQL's
+   * text form, whereas Debezium would convert it.
+   */
   OTHER;
 
   private static final String WHOLE_SECOND = "0000-00-00T00:00:00.000000Z";
@@ -61,7 +67,10 @@ public enum ColumnType {
   }
 
   /**
-   * Returns the default value that Debezium derives from a column's default expression, which it does not evaluate. For a function call, that value is a placeholder such as 0 or the empty string. For any other expression, it is the first quoted text, or the whole expression if nothing is quoted.
+   * Returns the default value that Debezium derives from a column's default expression, which it
+   * does not evaluate. For a function call, that value is a placeholder such as 0 or the empty
+   * string. For any other expression, it is the first quoted text, or the whole expression if
+   * nothing is quoted.
    */
   @Nullable Object defaultOf(String sql) {
     if (sql.startsWith("NULL::")) {
@@ -125,7 +134,10 @@ public enum ColumnType {
     };
   }
 
-  /** Converts a value from PostgreSQL's text form. The text must come from a database session that uses the time zone UTC and prints {@code bytea} in hexadecimal. */
+  /**
+   * Converts a value from PostgreSQL's text form. The text must come from a database session that
+   * uses the time zone UTC and prints {@code bytea} in hexadecimal.
+   */
   public Object parse(String text) {
     return switch (this) {
       case TEXT, UUID, JSON, OTHER -> text;

@@ -2,7 +2,10 @@ package org.outboxconnect.connect.internal.cdc.change;
 
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** A row of {@code outbox_fallback}. It flags a row of an outbox table as a fallback row, which the relay must read from the table because its insert may be missing from every slot. */
+/**
+ * A row of {@code outbox_fallback}. It flags a row of an outbox table as a fallback row, which the
+ * relay must read from the table because its insert may be missing from every slot.
+ */
 public record Flag(Table table, long lsn, long position, String id) {
 
   /**
@@ -20,7 +23,10 @@ public record Flag(Table table, long lsn, long position, String id) {
     }
   }
 
-  /** The record of a fallback row. The row's flag is deleted once Kafka has acknowledged the record, or the event has been stored as a held event. */
+  /**
+   * The record of a fallback row. The row's flag is deleted once Kafka has acknowledged the record,
+   * or the event has been stored as a held event.
+   */
   public static final class FlaggedRecord extends SourceRecord {
     public final Flag flag;
 

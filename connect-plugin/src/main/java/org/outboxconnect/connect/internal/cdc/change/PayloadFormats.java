@@ -17,7 +17,9 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Adds internal headers, called notes, to each record before the SMTs get it. They say whether the event is binary or a tombstone, what its CloudEvents source is, and when the timestamp that the application gave the record becomes too old to be used. See {@link PayloadMarker}.
+ * Adds internal headers, called notes, to each record before the SMTs get it. They say whether the
+ * event is binary or a tombstone, what its CloudEvents source is, and when the timestamp that the
+ * application gave the record becomes too old to be used. See {@link PayloadMarker}.
  */
 public final class PayloadFormats {
 
@@ -42,7 +44,9 @@ public final class PayloadFormats {
   }
 
   /**
-   * Adds the notes to the record's headers. It throws for a binary event or a tombstone unless the connector has {@code OutboxConverter}, because another converter would publish the stored text instead of the real value.
+   * Adds the notes to the record's headers. It throws for a binary event or a tombstone unless the
+   * connector has {@code OutboxConverter}, because another converter would publish the stored text
+   * instead of the real value.
    */
   public void note(SourceRecord record) {
     String headers = headersOf(record);
@@ -54,7 +58,8 @@ public final class PayloadFormats {
     if (format == PayloadFormat.BYTES && headers != null && headers.contains(Envelope.SENT_AT)) {
       noteExpiry(record, headers);
     }
-    // Note the CloudEvents source for the SMT OutboxGuard. That SMT has to count the headers that the SMT OutboxHeaders adds, but cannot see the settings of OutboxHeaders.
+    // Note the CloudEvents source for the SMT OutboxGuard. That SMT has to count the headers that
+    // the SMT OutboxHeaders adds, but cannot see the settings of OutboxHeaders.
     if (!cloudEventsSource.isEmpty() && ChangeInspector.field(record.value(), "source") != null) {
       record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
     }
@@ -69,7 +74,8 @@ public final class PayloadFormats {
   }
 
   /**
-   * Returns the event's column {@code headers}. For a logical decoding message that contains no format marker, it returns null without parsing the message.
+   * Returns the event's column {@code headers}. For a logical decoding message that contains no
+   * format marker, it returns null without parsing the message.
    */
   private static @Nullable String headersOf(SourceRecord record) {
     if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {
@@ -83,7 +89,9 @@ public final class PayloadFormats {
   }
 
   /**
-   * Searches a logical decoding message's bytes for the format marker, the header that identifies a binary payload or a tombstone. That is much cheaper than parsing the message here, and the SMT {@code OutboxMessage} has to parse it later anyway.
+   * Searches a logical decoding message's bytes for the format marker, the header that identifies a
+   * binary payload or a tombstone. That is much cheaper than parsing the message here, and the SMT
+   * {@code OutboxMessage} has to parse it later anyway.
    */
   private static boolean mayHaveMarker(LogicalMessage message) {
     return new String(message.content(), StandardCharsets.ISO_8859_1)

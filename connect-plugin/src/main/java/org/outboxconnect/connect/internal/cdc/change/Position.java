@@ -11,10 +11,14 @@ import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
  * The position of a change in the stream, which is also its record's offset. The offset has
- * Debezium's format with a few more keys, so Debezium and the direct reader, which decodes the WAL without Debezium, can each continue from the other's offset. A number that is missing from an offset is read as 0. Connect reads few offsets, so the map's entries are created only on
- * demand.
+ * Debezium's format with a few more keys, so Debezium and the direct reader, which decodes the WAL
+ * without Debezium, can each continue from the other's offset. A number that is missing from an
+ * offset is read as 0. Connect reads few offsets, so the map's entries are created only on demand.
  *
- * <p>Changes of a transaction can share an LSN: the rows that a {@code COPY} inserts, and at most one logical decoding message, whose WAL record ends where that of the rows starts. PostgreSQL may decode the message before or after the rows, so a position counts the rows and the message separately.
+ * <p>Changes of a transaction can share an LSN: the rows that a {@code COPY} inserts, and at most
+ * one logical decoding message, whose WAL record ends where that of the rows starts. PostgreSQL may
+ * decode the message before or after the rows, so a position counts the rows and the message
+ * separately.
  */
 public final class Position extends AbstractMap<String, Object> {
 
@@ -50,7 +54,10 @@ public final class Position extends AbstractMap<String, Object> {
    */
   public record Transaction(long id, long commitMicros, long previousCommit) {}
 
-  /** The offset that Debezium has supplied or that Connect has stored. It is empty for a change from the direct reader. */
+  /**
+   * The offset that Debezium has supplied or that Connect has stored. It is empty for a change from
+   * the direct reader.
+   */
   private final Map<String, ?> given;
 
   private final Transaction transaction;
@@ -137,7 +144,10 @@ public final class Position extends AbstractMap<String, Object> {
         reader);
   }
 
-  /** Returns the same position with another origin. Its {@link #commitLsn}, which is what gets confirmed to the slot, is at least that origin's start LSN. */
+  /**
+   * Returns the same position with another origin. Its {@link #commitLsn}, which is what gets
+   * confirmed to the slot, is at least that origin's start LSN.
+   */
   public Position from(Origin reader) {
     return new Position(given, transaction, lsn, type, rows, hasMessage, reader);
   }
@@ -151,7 +161,10 @@ public final class Position extends AbstractMap<String, Object> {
     return offset.get(key) instanceof Number number ? number.longValue() : 0;
   }
 
-  /** Where the change is in the WAL. Changes arrive in commit order instead of WAL order, so a change can have a lower LSN than the previous change. */
+  /**
+   * Where the change is in the WAL. Changes arrive in commit order instead of WAL order, so a
+   * change can have a lower LSN than the previous change.
+   */
   public long lsn() {
     return lsn;
   }
@@ -182,11 +195,13 @@ public final class Position extends AbstractMap<String, Object> {
       return lsn < later.lsn;
     } else if (MESSAGE.equals(type)) {
       return later
-          .hasMessage; // An offset from another release may lack this flag. The message is then sent again as a duplicate.
+          .hasMessage; // An offset from another release may lack this flag. The message is then
+      // sent again as a duplicate.
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
     }
-    // The later offset was written by Debezium's own connector. Older versions of Debezium do not number the rows of an LSN, but their offset covers at least the first row.
+    // The later offset was written by Debezium's own connector. Older versions of Debezium do not
+    // number the rows of an LSN, but their offset covers at least the first row.
     return INSERT.equals(later.type) && rows <= Math.max(1, number(later.given, DEBEZIUM_ROW));
   }
 
@@ -197,9 +212,12 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Notes in the offset how many events have been held so far. Resuming at this offset skips those events in the slot, so it is safe only while the database has not lost them. Call it before Connect gets the record.
+   * Notes in the offset how many events have been held so far. Resuming at this offset skips those
+   * events in the slot, so it is safe only while the database has not lost them. Call it before
+   * Connect gets the record.
    *
-   * @param byInstallation the sequence number of the last held event, for each installation (a schema in which the outbox migrations ran)
+   * @param byInstallation the sequence number of the last held event, for each installation (a
+   *     schema in which the outbox migrations ran)
    */
   public void relyOnHeld(Map<String, Long> byInstallation) {
     lastHeld = byInstallation;
@@ -243,7 +261,9 @@ public final class Position extends AbstractMap<String, Object> {
 
   /**
    * Hashes the position without creating the map's entries, because Connect hashes every record
-   * under exactly-once. Equal positions have equal hashes. An equal map of another class has a different hash, which breaks the contract of {@code Map}. That is harmless, because the task's records contain no such map.
+   * under exactly-once. Equal positions have equal hashes. An equal map of another class has a
+   * different hash, which breaks the contract of {@code Map}. That is harmless, because the task's
+   * records contain no such map.
    */
   @Override
   public int hashCode() {

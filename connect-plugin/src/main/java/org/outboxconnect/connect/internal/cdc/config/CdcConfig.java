@@ -16,7 +16,10 @@ import org.outboxconnect.connect.internal.delivery.ChainProbe;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.records.internal.header.SendTimes;
 
-/** The settings of the CDC connector. This class defines the keys that the connector reads itself, and the keys whose default differs from Debezium's. */
+/**
+ * The settings of the CDC connector. This class defines the keys that the connector reads itself,
+ * and the keys whose default differs from Debezium's.
+ */
 public final class CdcConfig {
 
   static final String HOST = "database.hostname";
@@ -280,7 +283,10 @@ public final class CdcConfig {
   }
 
   /**
-   * The maximum number of records in a batch. Like {@link #batchBytes} and {@link #idleWait}, it applies only to the readers that hand a batch to Connect as soon as the replication socket has no more data: the direct reader ({@code reader=direct}), and Debezium with {@code fast.path.enabled}.
+   * The maximum number of records in a batch. Like {@link #batchBytes} and {@link #idleWait}, it
+   * applies only to the readers that hand a batch to Connect as soon as the replication socket has
+   * no more data: the direct reader ({@code reader=direct}), and Debezium with {@code
+   * fast.path.enabled}.
    */
   public int batchRecords() {
     return Math.max(1_024, parsed.getInt(BATCH_RECORDS));
@@ -297,14 +303,19 @@ public final class CdcConfig {
   }
 
   /**
-   * Returns how old the relay's acknowledged time can become while the relay is healthy. The acknowledged time is the commit time up to which Kafka has acknowledged every record, and each heartbeat stores it in the database. The age spans two intervals, because one heartbeat has to return through the slot before the next heartbeat can report its time.
+   * Returns how old the relay's acknowledged time can become while the relay is healthy. The
+   * acknowledged time is the commit time up to which Kafka has acknowledged every record, and each
+   * heartbeat stores it in the database. The age spans two intervals, because one heartbeat has to
+   * return through the slot before the next heartbeat can report its time.
    */
   public Duration healthyAge() {
     Duration age = heartbeatInterval().multipliedBy(2).plusSeconds(5);
     if (!given().getOrDefault("transaction.boundary", "").strip().equalsIgnoreCase("interval")) {
       return age;
     }
-    // Add the length of a Kafka transaction, which delays the acknowledgments. That length defaults to the worker's offset.flush.interval.ms. A task cannot see the worker's settings, so assume Connect's default of 60 seconds.
+    // Add the length of a Kafka transaction, which delays the acknowledgments. That length defaults
+    // to the worker's offset.flush.interval.ms. A task cannot see the worker's settings, so assume
+    // Connect's default of 60 seconds.
     String millis = given().getOrDefault("transaction.boundary.interval.ms", "").strip();
     return age.plusMillis(millis.matches("\\d{1,10}") ? Long.parseLong(millis) : 60_000);
   }

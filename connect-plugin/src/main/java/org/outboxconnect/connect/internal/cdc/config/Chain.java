@@ -9,7 +9,9 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
-/** Inspects the connector's chain of SMTs, and finds the mistakes in it that would harm delivery. */
+/**
+ * Inspects the connector's chain of SMTs, and finds the mistakes in it that would harm delivery.
+ */
 public final class Chain {
 
   private static final String KEY = "transforms";
@@ -34,14 +36,20 @@ public final class Chain {
     return smts.stream().anyMatch(smt -> smt.type().equals(MESSAGE));
   }
 
-  /** Whether another SMT, or a predicate, gets to see a logical decoding message before {@code OutboxMessage} converts it to a row. */
+  /**
+   * Whether another SMT, or a predicate, gets to see a logical decoding message before {@code
+   * OutboxMessage} converts it to a row.
+   */
   public boolean needsRawMessages() {
     return readsMessages()
         && !(OWN_MESSAGE.contains(smts.get(0).setting("type", ""))
             && smts.get(0).setting("predicate", "").isEmpty());
   }
 
-  /** Returns the CloudEvents attribute {@code source} that the SMT {@code OutboxHeaders} will write. It is empty if that SMT writes no CloudEvents headers. */
+  /**
+   * Returns the CloudEvents attribute {@code source} that the SMT {@code OutboxHeaders} will write.
+   * It is empty if that SMT writes no CloudEvents headers.
+   */
   public String cloudEventsSource() {
     return smts.stream()
         .filter(smt -> smt.type().equals(HEADERS))
@@ -59,7 +67,8 @@ public final class Chain {
               "no SMT routes events to their topics",
               "copy the transforms and predicates of outbox-cdc.json"));
     }
-    // Check the order of the SMTs. OutboxGuard and OutboxHeaders read the same row, so either may come first.
+    // Check the order of the SMTs. OutboxGuard and OutboxHeaders read the same row, so either may
+    // come first.
     int reached = 0;
     for (Plugin smt : smts.stream().filter(smt -> ORDER.contains(smt.type())).toList()) {
       int stage = ORDER.indexOf(smt.type().equals(HEADERS) ? GUARD : smt.type());

@@ -9,7 +9,9 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 
 /**
- * Finds the settings that are rejected with the direct reader, which decodes the WAL without Debezium. That reader does not implement them, so accepting them would make it behave differently from Debezium without any warning.
+ * Finds the settings that are rejected with the direct reader, which decodes the WAL without
+ * Debezium. That reader does not implement them, so accepting them would make it behave differently
+ * from Debezium without any warning.
  */
 public final class DirectSettings {
 
@@ -23,13 +25,19 @@ public final class DirectSettings {
               + "|retriable\\.restart\\.connector\\.wait\\.ms|slot\\.(max\\.retries|retry\\.delay\\.ms|failover)"
               + "|tombstones\\.on\\.delete|max\\.batch\\.size|max\\.queue\\.size\\.in\\.bytes");
 
-  /** Keys that Debezium reads without declaring them, and this connector's own keys that apply only when Debezium reads the slot. */
+  /**
+   * Keys that Debezium reads without declaring them, and this connector's own keys that apply only
+   * when Debezium reads the slot.
+   */
   private static final Pattern UNDECLARED =
       Pattern.compile(
           "(signal|notification|internal|snapshot|incremental|openlineage|post\\.processors|converters)(\\..*)?"
               + "|fast\\.path\\.enabled|poll\\.interval\\.ms|extended\\.headers\\.enabled");
 
-  /** The keys that are accepted only with the value false, because the direct reader always behaves as if they were false. */
+  /**
+   * The keys that are accepted only with the value false, because the direct reader always behaves
+   * as if they were false.
+   */
   private static final Set<String> OFF =
       Set.of("extended.headers.enabled", "provide.transaction.metadata");
 
@@ -53,7 +61,10 @@ public final class DirectSettings {
         .toList();
   }
 
-  /** Returns the columns that Debezium's SMT {@code EventRouter} puts into records. Each column is mapped to the configuration key that names it. */
+  /**
+   * Returns the columns that Debezium's SMT {@code EventRouter} puts into records. Each column is
+   * mapped to the configuration key that names it.
+   */
   public static Map<String, String> routedColumns(CdcConfig config) {
     Map<String, String> columns = new LinkedHashMap<>();
     Plugin router = new ConnectorModel(config.given()).transform(Plugin.ROUTER).orElse(null);

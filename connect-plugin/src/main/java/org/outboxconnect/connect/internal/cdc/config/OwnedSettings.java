@@ -14,7 +14,8 @@ public final class OwnedSettings {
   /**
    * A setting whose value the connector chooses itself.
    *
-   * @param accepted a pattern of the harmless values that a user may configure; Debezium gets {@code value} in any case
+   * @param accepted a pattern of the harmless values that a user may configure; Debezium gets
+   *     {@code value} in any case
    */
   private record Owned(String key, String value, String accepted, String reason) {
     Owned(String key, String value, String reason) {
@@ -76,18 +77,23 @@ public final class OwnedSettings {
     settings.keySet().removeIf(IGNORED.asMatchPredicate());
     OWNED.forEach(owned -> settings.put(owned.key, owned.value));
     settings.remove("slot.stream.params");
-    settings.put("connector.class", CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
+    settings.put(
+        "connector.class",
+        CdcConfig.DEBEZIUM_CONNECTOR); // Debezium selects its service providers by this class name.
     settings.merge(
         MESSAGE_PREFIXES, "outbox\\..*", (own, ours) -> own.isBlank() ? ours : own + "," + ours);
-    // Turn Debezium's own heartbeats off. Their offsets name no transaction, and the class Slot needs the transaction to verify a stored offset.
+    // Turn Debezium's own heartbeats off. Their offsets name no transaction, and the class Slot
+    // needs the transaction to verify a stored offset.
     settings.put(CdcConfig.HEARTBEAT_INTERVAL, "0");
-    // Turn Debezium's retries off. The task reconnects instead, because each reconnect has to repeat the task's checks of the database.
+    // Turn Debezium's retries off. The task reconnects instead, because each reconnect has to
+    // repeat the task's checks of the database.
     settings.put("slot.max.retries", "0");
     settings.put(CdcConfig.MAX_BACKOFF, "200");
   }
 
   /**
-   * Finds the harmful settings that the validators of {@link #addTo} do not cover: keys that belong to Connect, and families of keys such as {@code column.mask.*}.
+   * Finds the harmful settings that the validators of {@link #addTo} do not cover: keys that belong
+   * to Connect, and families of keys such as {@code column.mask.*}.
    */
   public static List<Problem> problems(Map<String, String> settings) {
     List<Problem> problems = new ArrayList<>();

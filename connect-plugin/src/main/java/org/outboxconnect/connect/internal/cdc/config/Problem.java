@@ -44,7 +44,8 @@ public record Problem(String key, String cause, String remedy) {
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
     Optional<String> remedy = Restrictions.remedy(failure);
     if (remedy.isPresent()) {
-      // Remove the "Where:" part of the server's error. It repeats a whole SQL function, which would bury the message.
+      // Remove the "Where:" part of the server's error. It repeats a whole SQL function, which
+      // would bury the message.
       String message = String.valueOf(failure.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
       return new Problem(
           CdcConfig.USER,
@@ -76,7 +77,9 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Explains a failed login of a connector that sets {@code database.connection.factory.class}. Only Debezium's connections use that factory. The setting is therefore acceptable only as long as the connections that the connector opens itself can log in without the factory.
+   * Explains a failed login of a connector that sets {@code database.connection.factory.class}.
+   * Only Debezium's connections use that factory. The setting is therefore acceptable only as long
+   * as the connections that the connector opens itself can log in without the factory.
    */
   private static Problem ofConnectionFactory(String cause, CdcConfig config) {
     boolean hasPassword = !config.given().getOrDefault(CdcConfig.PASSWORD, "").isEmpty();
@@ -88,7 +91,9 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Chooses the key on which a connection failure is reported. One of the {@code FACTORY_KEYS} is chosen if the error contains the class name that it configures, because that is how the driver reports a class that it cannot load. Any other failure is reported on the key of the host.
+   * Chooses the key on which a connection failure is reported. One of the {@code FACTORY_KEYS} is
+   * chosen if the error contains the class name that it configures, because that is how the driver
+   * reports a class that it cannot load. Any other failure is reported on the key of the host.
    */
   private static Problem ofConnection(String cause, CdcConfig config) {
     for (String key : FACTORY_KEYS) {
@@ -107,7 +112,10 @@ public record Problem(String key, String cause, String remedy) {
     return "%s: %s. [Hint: %s]".formatted(key, cause, remedy);
   }
 
-  /** Thrown when a check finds a problem. {@code RecoveryWatch} runs the same checks, so it can restart the task once the problem is gone. */
+  /**
+   * Thrown when a check finds a problem. {@code RecoveryWatch} runs the same checks, so it can
+   * restart the task once the problem is gone.
+   */
   public static final class Blocked extends ConnectException {
     private static final long serialVersionUID = 1;
 

@@ -19,7 +19,10 @@ public record Remedies(ConnectorModel connector) {
             canPark() ? ", which parks it and lets all other aggregates continue" : "");
   }
 
-  /** Returns the end of the error message about a record that Kafka has refused after the task had sent it alone, without any later record. */
+  /**
+   * Returns the end of the error message about a record that Kafka has refused after the task had
+   * sent it alone, without any later record.
+   */
   public String afterRefusal() {
     if (connector.parks()) {
       return "The event is parked, and the connector restarts the task. [Hint: see outboxctl parked list; if this error stays, restart the task]";

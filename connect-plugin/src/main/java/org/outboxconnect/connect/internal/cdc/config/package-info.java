@@ -1,4 +1,7 @@
-/** Defines the CDC connector's settings, and finds the mistakes in them. This package depends on no other CDC package. */
+/**
+ * Defines the CDC connector's settings, and finds the mistakes in them. This package depends on no
+ * other CDC package.
+ */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.config;
 

@@ -8,11 +8,17 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
  * The reason for parking an event that has caused a task to fail.
  *
  * @param reason the text that operators see
- * @param mayConcernTopic whether the cause may lie in the topic instead of the event. If so, a second event of that topic that fails in this way makes the relay hold all events of the topic.
+ * @param mayConcernTopic whether the cause may lie in the topic instead of the event. If so, a
+ *     second event of that topic that fails in this way makes the relay hold all events of the
+ *     topic.
  */
 public record Culprit(String reason, boolean mayConcernTopic) {
 
-  /** An SMT has dropped the event after a trial run on a copy of the SMTs (see {@code ChainProbe}), possibly because the trial run made the SMT take the event for a duplicate. Only an operator retries such an event. */
+  /**
+   * An SMT has dropped the event after a trial run on a copy of the SMTs (see {@code ChainProbe}),
+   * possibly because the trial run made the SMT take the event for a duplicate. Only an operator
+   * retries such an event.
+   */
   public static final Culprit DROPPED = new Culprit("dropped-after-probe", false);
 
   /** Kafka, an SMT or a converter has failed for the event, with an exception of this name. */

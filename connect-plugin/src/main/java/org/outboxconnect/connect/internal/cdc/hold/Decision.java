@@ -14,7 +14,9 @@ sealed interface Decision {
   Hold QUEUE = new Hold(new HeldStore.HoldReason(HeldState.QUEUED, null), "");
 
   /**
-   * Holds an event until its partition is available. The event is stored in the state {@code QUEUED} with a reason, instead of in a separate state, because earlier releases would not know such a state.
+   * Holds an event until its partition is available. The event is stored in the state {@code
+   * QUEUED} with a reason, instead of in a separate state, because earlier releases would not know
+   * such a state.
    */
   Hold AWAIT_PARTITION =
       new Hold(

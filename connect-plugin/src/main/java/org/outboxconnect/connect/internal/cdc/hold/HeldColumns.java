@@ -75,7 +75,10 @@ final class HeldColumns {
         row.fields().stream().map(field -> ColumnType.of(field.schema()).name()).toList());
   }
 
-  /** Rebuilds the change event of a stored row. The row has no position in the slot's stream, so its record gets the offset of the previous record. */
+  /**
+   * Rebuilds the change event of a stored row. The row has no position in the slot's stream, so its
+   * record gets the offset of the previous record.
+   */
   SourceRecord change(String schema, String table, HeldStore.Columns row, Position previous)
       throws SQLException {
     @Nullable Object[] values = new Object[row.names().size()];

@@ -6,17 +6,26 @@ import org.outboxconnect.connect.internal.cdc.store.CdcStore;
 import org.outboxconnect.connect.internal.cdc.store.Findings;
 
 /**
- * What has happened to the held events since an offset was handed out. Resuming at an offset skips all events before it, including those that were stored in {@code outbox_held} instead of being sent. That is safe only while the database still has those held events, in the right order.
+ * What has happened to the held events since an offset was handed out. Resuming at an offset skips
+ * all events before it, including those that were stored in {@code outbox_held} instead of being
+ * sent. That is safe only while the database still has those held events, in the right order.
  */
 public enum HeldSince {
   NOTHING,
 
   /**
-   * More events have been held since the offset was created, or different events may have got the same sequence numbers after a restore of the database. When the slot repeats an event that is already held, that event moves to the end of the table. A {@code Session} (one connection to the slot) that began before Connect had stored the offset may have moved only some of an aggregate's events in this way. The slot then has to repeat the rest, to restore their order.
+   * More events have been held since the offset was created, or different events may have got the
+   * same sequence numbers after a restore of the database. When the slot repeats an event that is
+   * already held, that event moves to the end of the table. A {@code Session} (one connection to
+   * the slot) that began before Connect had stored the offset may have moved only some of an
+   * aggregate's events in this way. The slot then has to repeat the rest, to restore their order.
    */
   APPENDED,
 
-  /** Held events that the offset relies on are missing from the table, for example after a restore of the database. Only the slot can deliver those events again. */
+  /**
+   * Held events that the offset relies on are missing from the table, for example after a restore
+   * of the database. Only the slot can deliver those events again.
+   */
   UNDONE;
 
   /**
@@ -28,7 +37,9 @@ public enum HeldSince {
     for (String installation : findings.activeInstallations()) {
       long last = store.takeHeld(installation, session).lastSequence();
       long needed = offset.lastHeld(installation);
-      // After a restore of the database, different events can get the same sequence numbers, so equal numbers prove nothing. A restore is reported as a possible gap, so any gap counts as a sign of one.
+      // After a restore of the database, different events can get the same sequence numbers, so
+      // equal numbers prove nothing. A restore is reported as a possible gap, so any gap counts as
+      // a sign of one.
       boolean mayBeReused = needed > 0 && !findings.gaps().isEmpty();
       if (last < needed) {
         return UNDONE;

@@ -8,7 +8,10 @@ import java.util.stream.LongStream;
 import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 
 /**
- * The held events of one installation (a schema in which the outbox migrations ran), as the current database connection sees them. For every new event, the task has to know whether its aggregate has held events. A Bloom filter of those aggregates answers that for most events without a query. Only the task's thread may use this class.
+ * The held events of one installation (a schema in which the outbox migrations ran), as the current
+ * database connection sees them. For every new event, the task has to know whether its aggregate
+ * has held events. A Bloom filter of those aggregates answers that for most events without a query.
+ * Only the task's thread may use this class.
  */
 final class HeldTable {
 
@@ -60,7 +63,10 @@ final class HeldTable {
     return (int) ((aggregate + nth * (aggregate >>> 32)) & (FILTER_BITS - 1));
   }
 
-  /** Whether the table is known to have no rows. A result of false does not prove that it has rows, because the filter remembers aggregates until it is rebuilt. */
+  /**
+   * Whether the table is known to have no rows. A result of false does not prove that it has rows,
+   * because the filter remembers aggregates until it is rebuilt.
+   */
   boolean isEmpty() {
     return filter.isEmpty();
   }

@@ -23,7 +23,10 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * The held events of every installation that the slot serves. An installation is a schema in which the outbox migrations ran. Whenever an operator has acted or a topic has become available, this class starts a pass, in which {@link Release} reads the held events page by page and sends those that can leave.
+ * The held events of every installation that the slot serves. An installation is a schema in which
+ * the outbox migrations ran. Whenever an operator has acted or a topic has become available, this
+ * class starts a pass, in which {@link Release} reads the held events page by page and sends those
+ * that can leave.
  */
 final class HeldTables {
 
@@ -49,7 +52,8 @@ final class HeldTables {
 
   /**
    * Adds new installations, and starts a pass if an operator has acted or a topic has become
-   * available. Call it before each use, but not while a page of held events waits for Kafka's acknowledgment.
+   * available. Call it before each use, but not while a page of held events waits for Kafka's
+   * acknowledgment.
    */
   void refresh(Findings findings) throws SQLException {
     installationOfOutbox = findings.installationOfOutbox();
@@ -109,8 +113,9 @@ final class HeldTables {
   }
 
   /**
-   * Finds which of these events an operator has discarded, and returns the results by event ID. Call it after {@link #heldAmong}, so that an event which
-   * an operator discards in between is found by one of the two methods, either as held or as discarded.
+   * Finds which of these events an operator has discarded, and returns the results by event ID.
+   * Call it after {@link #heldAmong}, so that an event which an operator discards in between is
+   * found by one of the two methods, either as held or as discarded.
    */
   Map<UUID, List<HeldStore.Discard>> discardsOf(List<Triage.@Nullable Event> events)
       throws SQLException {

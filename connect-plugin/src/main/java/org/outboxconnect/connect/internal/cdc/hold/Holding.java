@@ -21,14 +21,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the setting {@code on.violation=park}. It stores the events that cannot be sent in {@code outbox_held}, with the later events of their aggregates, and returns all others. An instance lasts for one {@code Session}, which is one connection to the slot. Stored events leave in a <i>pass</i>, in which {@link Release} reads the table page by page. Only the task's thread may use it.
+ * Implements the setting {@code on.violation=park}. It stores the events that cannot be sent in
+ * {@code outbox_held}, with the later events of their aggregates, and returns all others. An
+ * instance lasts for one {@code Session}, which is one connection to the slot. Stored events leave
+ * in a <i>pass</i>, in which {@link Release} reads the table page by page. Only the task's thread
+ * may use it.
  *
- * <p><b>Durability.</b> Once a record's offset is confirmed, the slot advances past all earlier events, including the held ones, which then exist only in the table. So no record is returned until the events that were stored before it have reached the database's standbys, where they survive a failover. A restore from a backup can still remove those rows. To make that detectable, each offset also says how many events had been held.
+ * <p><b>Durability.</b> Once a record's offset is confirmed, the slot advances past all earlier
+ * events, including the held ones, which then exist only in the table. So no record is returned
+ * until the events that were stored before it have reached the database's standbys, where they
+ * survive a failover. A restore from a backup can still remove those rows. To make that detectable,
+ * each offset also says how many events had been held.
  *
- * <p><b>Order.</b> Event 1 of an aggregate can be in flight, that is, sent but not yet acknowledged, when event 2 is stored. After a crash,
- * the slot repeats both. Event 1 is then stored behind event 2, because its aggregate is held, and
- * event 2 moves to the end when it is repeated. Between these steps the table has the wrong order,
- * so no held event is released (sent from the table) until the session has <i>caught up</i> with everything that earlier sessions can have read.
+ * <p><b>Order.</b> Event 1 of an aggregate can be in flight, that is, sent but not yet
+ * acknowledged, when event 2 is stored. After a crash, the slot repeats both. Event 1 is then
+ * stored behind event 2, because its aggregate is held, and event 2 moves to the end when it is
+ * repeated. Between these steps the table has the wrong order, so no held event is released (sent
+ * from the table) until the session has <i>caught up</i> with everything that earlier sessions can
+ * have read.
  */
 public final class Holding {
 
@@ -42,16 +52,29 @@ public final class Holding {
   /** No record is pending, so the next ones come from the stream or from the table. */
   private record Ready() implements State {}
 
-  /** A page of held events has been returned, but {@link #sent} has not yet supplied its {@link Receipt}, which shows when Kafka has acknowledged the page. */
+  /**
+   * A page of held events has been returned, but {@link #sent} has not yet supplied its {@link
+   * Receipt}, which shows when Kafka has acknowledged the page.
+   */
   private record PageUnsent(Release release) implements State {}
 
-  /** A page of held events is in flight. Nothing else is read until Kafka has acknowledged those events and their rows are deleted. */
+  /**
+   * A page of held events is in flight. Nothing else is read until Kafka has acknowledged those
+   * events and their rows are deleted.
+   */
   private record Releasing(Release release) implements State {}
 
-  /** Some events of a batch have been stored as held events. The other records of that batch wait until the standbys have received the WAL up to {@code storedLsn}, which contains the stored rows. */
+  /**
+   * Some events of a batch have been stored as held events. The other records of that batch wait
+   * until the standbys have received the WAL up to {@code storedLsn}, which contains the stored
+   * rows.
+   */
   private record AwaitingStandbys(long storedLsn, Sorter.Sorted batch) implements State {}
 
-  /** The rest of a batch waits until Kafka has acknowledged every earlier record. Only then can the {@link Sorter} divide that rest into sendable and held events. */
+  /**
+   * The rest of a batch waits until Kafka has acknowledged every earlier record. Only then can the
+   * {@link Sorter} divide that rest into sendable and held events.
+   */
   private record AwaitingAcknowledgments(List<SourceRecord> unsorted) implements State {}
 
   private static final State READY = new Ready();
@@ -67,7 +90,8 @@ public final class Holding {
   private State state = READY;
 
   /**
-   * The receipt that covers every record that the task has sent. It initially covers nothing, because a session begins only when no event is in flight.
+   * The receipt that covers every record that the task has sent. It initially covers nothing,
+   * because a session begins only when no event is in flight.
    */
   private Receipt lastReceipt = Receipt.NOTHING;
 
@@ -75,7 +99,9 @@ public final class Holding {
   private long standbyWarningNanos;
 
   /**
-   * Whether it is a pass's turn to send a page. A pass and the slot's stream take turns. After each poll of the stream, the pass may send one page. It may send further pages for twice as long as that poll took, up to one second, so it gets more time while the stream is idle.
+   * Whether it is a pass's turn to send a page. A pass and the slot's stream take turns. After each
+   * poll of the stream, the pass may send one page. It may send further pages for twice as long as
+   * that poll took, up to one second, so it gets more time while the stream is idle.
    */
   private boolean isPageDue;
 
@@ -106,8 +132,8 @@ public final class Holding {
 
   /**
    * Returns the next records, which are either released events or events from the stream. If there
-   * are none, it returns after a short wait. The caller adds them to the task's send queue, and calls {@link
-   * #sent}.
+   * are none, it returns after a short wait. The caller adds them to the task's send queue, and
+   * calls {@link #sent}.
    */
   public List<SourceRecord> next(Merge merge, Findings findings)
       throws SQLException, InterruptedException {
@@ -160,7 +186,8 @@ public final class Holding {
     if (state instanceof PageUnsent page) {
       state = new Releasing(page.release);
     }
-    // Keep the previous receipt if this batch is empty. The new receipt would cover no further record, and could not show which records of the page in flight are acknowledged.
+    // Keep the previous receipt if this batch is empty. The new receipt would cover no further
+    // record, and could not show which records of the page in flight are acknowledged.
     if (!receipt.isEmpty()) {
       lastReceipt = receipt;
     }
@@ -241,7 +268,11 @@ public final class Holding {
     return ChangeEvents.isHeartbeat(record) && Position.of(record).lsn() >= walEndAtStart;
   }
 
-  /** Returns what would follow if this record in flight were parked. The result is {@code REPEATED} if the record is already the automatic retry of a parked event, {@code TEMPORARY} if it would be retried automatically, and {@code FINAL} if it would not. */
+  /**
+   * Returns what would follow if this record in flight were parked. The result is {@code REPEATED}
+   * if the record is already the automatic retry of a parked event, {@code TEMPORARY} if it would
+   * be retried automatically, and {@code FINAL} if it would not.
+   */
   public Observation.Parking parkingOf(SourceRecord record) {
     if (state instanceof Releasing releasing && releasing.release.isRetrying(record)) {
       return Observation.Parking.REPEATED;
@@ -252,7 +283,8 @@ public final class Holding {
   }
 
   /**
-   * Parks a record that has caused the task to fail. The session then ends. If the record came from the slot, the slot delivers it again in the next session.
+   * Parks a record that has caused the task to fail. The session then ends. If the record came from
+   * the slot, the slot delivers it again in the next session.
    */
   public void park(SourceRecord record, Culprit culprit) throws SQLException {
     Triage.Event event = parking.triage.eventOf(record);

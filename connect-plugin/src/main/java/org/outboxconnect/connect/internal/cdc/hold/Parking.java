@@ -8,7 +8,10 @@ import org.outboxconnect.connect.internal.delivery.Delivery;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The state that a task with {@code on.violation=park} keeps when it reconnects: the rules that decide whether an event can be sent, the counters, and what has been logged. */
+/**
+ * The state that a task with {@code on.violation=park} keeps when it reconnects: the rules that
+ * decide whether an event can be sent, the counters, and what has been logged.
+ */
 public final class Parking {
 
   private static final Logger LOG = LoggerFactory.getLogger(Parking.class);
@@ -53,7 +56,9 @@ public final class Parking {
           eventId,
           topic,
           hold.explanation());
-      // Also report an unavailable partition as a publish error. Without this report, the outbox's status could miss the problem. The status looks for this reason only among the oldest held events that are queued, and only from schema version V26 on.
+      // Also report an unavailable partition as a publish error. Without this report, the outbox's
+      // status could miss the problem. The status looks for this reason only among the oldest held
+      // events that are queued, and only from schema version V26 on.
       if (hold.equals(Decision.AWAIT_PARTITION)) {
         delivery
             .reports()

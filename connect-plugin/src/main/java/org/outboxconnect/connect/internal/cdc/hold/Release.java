@@ -15,9 +15,14 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Sends those events of a {@link HeldTable} that no longer have to wait. It works in passes. A <i>pass</i> reads the table once, in order, one page of rows at a time. It starts only when something has changed, so events that wait cost nothing.
+ * Sends those events of a {@link HeldTable} that no longer have to wait. It works in passes. A
+ * <i>pass</i> reads the table once, in order, one page of rows at a time. It starts only when
+ * something has changed, so events that wait cost nothing.
  *
- * <p>Only one page at a time is <i>in flight</i>, that is, sent but not yet acknowledged by Kafka. The rows of its sent events are deleted before anything else is read. If an aggregate still has a row before the current page, that row could therefore not be sent, and the aggregate's later events have to wait too.
+ * <p>Only one page at a time is <i>in flight</i>, that is, sent but not yet acknowledged by Kafka.
+ * The rows of its sent events are deleted before anything else is read. If an aggregate still has a
+ * row before the current page, that row could therefore not be sent, and the aggregate's later
+ * events have to wait too.
  */
 final class Release {
 
@@ -36,11 +41,15 @@ final class Release {
   private final Retries retries;
 
   /**
-   * The state of the current pass. Each {@code Session}, which is one connection to the slot, begins with a pass, because anything may have changed before it.
+   * The state of the current pass. Each {@code Session}, which is one connection to the slot,
+   * begins with a pass, because anything may have changed before it.
    */
   private Pass pass = Pass.READING;
 
-  /** The topics for which this pass has already recorded that a partition is unavailable. That reason is stored in the row of the topic's first waiting event. */
+  /**
+   * The topics for which this pass has already recorded that a partition is unavailable. That
+   * reason is stored in the row of the topic's first waiting event.
+   */
   private final Set<String> explainedTopics = new HashSet<>();
 
   private boolean isFirstPass = true;
@@ -68,7 +77,10 @@ final class Release {
     return pass != Pass.NONE;
   }
 
-  /** Returns the events of the next page that can be sent, and records in the table why the other events cannot be sent. */
+  /**
+   * Returns the events of the next page that can be sent, and records in the table why the other
+   * events cannot be sent.
+   */
   List<SourceRecord> nextPage(Position offset) throws SQLException {
     if (cursor == 0) {
       retries.reload();
@@ -98,7 +110,11 @@ final class Release {
     return sent.stream().map(Sent::record).toList();
   }
 
-  /** Tells the {@code Delivery} which of these events an earlier task may have probed, that is, tried on a copy of the SMTs. An SMT could drop such an event as a duplicate, and the task then has to park it so that it is not lost. */
+  /**
+   * Tells the {@code Delivery} which of these events an earlier task may have probed, that is,
+   * tried on a copy of the SMTs. An SMT could drop such an event as a duplicate, and the task then
+   * has to park it so that it is not lost.
+   */
   private void noteRetried(List<Sent> page) throws SQLException {
     if (page.isEmpty() || !parking.delivery.hasForeignSmts()) {
       return;
@@ -111,7 +127,8 @@ final class Release {
   }
 
   /**
-   * Returns a parked event to retry automatically, as a page of its own. The event must first have passed its probe, a trial run on a copy of the SMTs. Call this method between two passes.
+   * Returns a parked event to retry automatically, as a page of its own. The event must first have
+   * passed its probe, a trial run on a copy of the SMTs. Call this method between two passes.
    */
   List<SourceRecord> nextRetry(Position offset) throws SQLException {
     inFlight = retries.next(offset).stream().toList();
@@ -119,7 +136,8 @@ final class Release {
     return inFlight.stream().map(Sent::record).toList();
   }
 
-  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
+  @SuppressWarnings(
+      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean isRetrying(SourceRecord record) {
     return isRetry && inFlight.stream().anyMatch(sent -> sent.record == record);
   }
@@ -151,11 +169,16 @@ final class Release {
         }
         hold = again;
       } catch (RuntimeException e) {
-        hold = Decision.park(e); // A held event can fail here, because its outbox table or the connector's settings may have changed since the event was stored.
+        hold =
+            Decision.park(
+                e); // A held event can fail here, because its outbox table or the connector's
+        // settings may have changed since the event was stored.
       }
       parking.report(id, topic, hold);
     }
-    // An event that was only queued behind another event has no stored reason. If it waits for an unavailable partition, store that reason once per topic, because the outbox's status needs it to show the problem.
+    // An event that was only queued behind another event has no stored reason. If it waits for an
+    // unavailable partition, store that reason once per topic, because the outbox's status needs it
+    // to show the problem.
     boolean explainsTopic = hold.equals(Decision.AWAIT_PARTITION) && explainedTopics.add(topic);
     if (explainsTopic || hold.reason().state() != row.state() || !topic.equals(row.topic())) {
       updates.add(new HeldStore.Update(row.sequence(), topic, hold.reason()));
@@ -164,7 +187,9 @@ final class Release {
   }
 
   /**
-   * Whether the session's first pass leaves an event to a second pass, because the event has caused an earlier task to fail. The later events of other aggregates are sent first. If they are delivered and this event fails again, the fault is known to lie in the event itself.
+   * Whether the session's first pass leaves an event to a second pass, because the event has caused
+   * an earlier task to fail. The later events of other aggregates are sent first. If they are
+   * delivered and this event fails again, the fault is known to lie in the event itself.
    */
   private boolean defers(Triage.Event event) {
     boolean defers = isFirstPass && parking.delivery.isPremature(event.record());
@@ -173,7 +198,11 @@ final class Release {
   }
 
   /**
-   * Decides whether a held event can be sent. A parked event can make all events of its topic wait, but that is ignored here if this event's aggregate has a failed event. The exception prevents a deadlock. When the slot redelivers an event, it can be stored before the parked event of the same aggregate. The parked event then waits for the redelivered event. If the redelivered event also waited for the topic, neither could ever be sent.
+   * Decides whether a held event can be sent. A parked event can make all events of its topic wait,
+   * but that is ignored here if this event's aggregate has a failed event. The exception prevents a
+   * deadlock. When the slot redelivers an event, it can be stored before the parked event of the
+   * same aggregate. The parked event then waits for the redelivered event. If the redelivered event
+   * also waited for the topic, neither could ever be sent.
    */
   private Decision decide(Triage.Event event, HeldStore.Row row) {
     return retries.hasFailedEvent(row.aggregate())
@@ -185,7 +214,8 @@ final class Release {
   void deletePage() throws SQLException {
     delete(inFlight);
     if (isRetry) {
-      table.forgetChanges(); // Treat the automatic retry like an operator's retry. That starts a pass, which sends the events that waited behind the retried event.
+      table.forgetChanges(); // Treat the automatic retry like an operator's retry. That starts a
+      // pass, which sends the events that waited behind the retried event.
     }
     endPassIfAtLastPage();
   }
@@ -205,7 +235,8 @@ final class Release {
   }
 
   /**
-   * Ends the pass after its last page. No further page is needed, because any event that was stored after the last page was read has to wait too.
+   * Ends the pass after its last page. No further page is needed, because any event that was stored
+   * after the last page was read has to wait too.
    */
   private void endPassIfAtLastPage() throws SQLException {
     if (pass == Pass.AT_LAST_PAGE) {
@@ -220,7 +251,8 @@ final class Release {
   }
 
   /** Parks a record of the page in flight. Returns false if the record is not in that page. */
-  @SuppressWarnings("ReferenceEquality") // Compared by identity, because two distinct records can be equal.
+  @SuppressWarnings(
+      "ReferenceEquality") // Compared by identity, because two distinct records can be equal.
   boolean park(SourceRecord record, Culprit culprit) throws SQLException {
     for (Sent sent : inFlight) {
       if (sent.record == record) {

@@ -14,7 +14,10 @@ import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Retries the events of one table that are parked for a failure in an SMT or a converter. It first probes each event, which means trying it on a copy of the SMTs and converters, and returns the events that pass. An event stays parked until Kafka has acknowledged it, so the alert for parked events does not clear and fire again at each retry.
+ * Retries the events of one table that are parked for a failure in an SMT or a converter. It first
+ * probes each event, which means trying it on a copy of the SMTs and converters, and returns the
+ * events that pass. An event stays parked until Kafka has acknowledged it, so the alert for parked
+ * events does not clear and fire again at each retry.
  */
 final class Retries {
 
@@ -32,7 +35,9 @@ final class Retries {
   }
 
   /**
-   * Reloads the events that are parked after a failure. Doing that once per pass of {@link Release} over the table is enough. These events change only when the task connects or an operator acts, and both start a pass.
+   * Reloads the events that are parked after a failure. Doing that once per pass of {@link Release}
+   * over the table is enough. These events change only when the task connects or an operator acts,
+   * and both start a pass.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {
@@ -46,12 +51,18 @@ final class Retries {
     failed.forEach(event -> schedule.add(event.sequence(), event.reason(), event.attempts() - 1));
   }
 
-  /** Whether the aggregate has an event that was parked because it caused a task to fail. Such an event can make all events of its topic wait. */
+  /**
+   * Whether the aggregate has an event that was parked because it caused a task to fail. Such an
+   * event can make all events of its topic wait.
+   */
   boolean hasFailedEvent(long aggregate) {
     return aggregates.contains(aggregate);
   }
 
-  /** Starts the probes that are due, and returns an event that has passed its probe, if there is such an event. */
+  /**
+   * Starts the probes that are due, and returns an event that has passed its probe, if there is
+   * such an event.
+   */
   Optional<Release.Sent> next(Position offset) throws SQLException {
     schedule.collectProbes();
     for (long sequence : schedule.due(any -> true)) {
@@ -85,7 +96,9 @@ final class Retries {
           ? Optional.of(new Release.Sent(sequence, change, parking.triage.topicOf(event)))
           : Optional.empty();
     } catch (RuntimeException changedTableOrSettings) {
-      return Optional.empty(); // The event stays parked. The cause is reported when an operator retries the event.
+      return Optional
+          .empty(); // The event stays parked. The cause is reported when an operator retries the
+      // event.
     }
   }
 }

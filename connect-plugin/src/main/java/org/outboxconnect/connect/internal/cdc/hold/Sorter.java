@@ -19,8 +19,13 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
  * Divides a batch of records into those that can be sent and those that it stores as held. It omits
  * the events that an operator has discarded, which the slot can repeat after a restart.
  *
- * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it. If the task crashes then, that event can end up behind a later event of its aggregate in the table of held events. For streamed events this corrects itself, because the slot repeats the later event too, which moves it to the end of the table; see
- * {@link Holding}. The slot does not repeat a fallback row, so nothing could correct a wrong order that involves such a row. Therefore no event is stored while a fallback row may be in flight, and a fallback row is stored only when no record is in flight. The batch ends before an event that cannot be stored yet.
+ * <p>An event is <i>in flight</i> if it has been sent, but Kafka has not yet acknowledged it. If
+ * the task crashes then, that event can end up behind a later event of its aggregate in the table
+ * of held events. For streamed events this corrects itself, because the slot repeats the later
+ * event too, which moves it to the end of the table; see {@link Holding}. The slot does not repeat
+ * a fallback row, so nothing could correct a wrong order that involves such a row. Therefore no
+ * event is stored while a fallback row may be in flight, and a fallback row is stored only when no
+ * record is in flight. The batch ends before an event that cannot be stored yet.
  */
 final class Sorter {
 
@@ -28,7 +33,8 @@ final class Sorter {
    * The parts of a batch.
    *
    * @param hasStored whether any event was stored
-   * @param storedFlags the entries in {@code outbox_fallback} of the fallback rows among the stored events
+   * @param storedFlags the entries in {@code outbox_fallback} of the fallback rows among the stored
+   *     events
    * @param unsorted the rest, which has to wait until all earlier records are acknowledged
    */
   record Sorted(
@@ -54,7 +60,8 @@ final class Sorter {
    * Divides a batch into its parts, and stores the events that have to wait as held events.
    *
    * @param isAllAcknowledged whether no earlier record is in flight
-   * @param isPassAhead whether the session (the current connection to the slot) is still catching up with what earlier sessions have read, and so has not begun to release held events
+   * @param isPassAhead whether the session (the current connection to the slot) is still catching
+   *     up with what earlier sessions have read, and so has not begun to release held events
    */
   Sorted sort(List<SourceRecord> records, boolean isAllAcknowledged, boolean isPassAhead)
       throws SQLException {
@@ -64,7 +71,8 @@ final class Sorter {
     List<Triage.@Nullable Event> events = new ArrayList<>(records.size());
     records.forEach(record -> events.add(triage.eventOf(record)));
     Map<Long, HeldTable> heldAggregates = tables.heldAmong(events);
-    // Look for discarded events only until the session has caught up. After that, it reads no event that an earlier session can have held.
+    // Look for discarded events only until the session has caught up. After that, it reads no event
+    // that an earlier session can have held.
     Map<UUID, List<HeldStore.Discard>> discards =
         isPassAhead ? tables.discardsOf(events) : Map.of();
     Map<HeldTable, List<HeldStore.NewRow>> rows = new LinkedHashMap<>();
@@ -74,7 +82,9 @@ final class Sorter {
     for (; next < records.size(); next++) {
       SourceRecord record = records.get(next);
       Triage.Event event = events.get(next);
-      // Omit a discarded event here only if its aggregate has no held events. If it has some, HeldStore.append decides, because an event that an operator has corrected must move to its new place in the table.
+      // Omit a discarded event here only if its aggregate has no held events. If it has some,
+      // HeldStore.append decides, because an event that an operator has corrected must move to its
+      // new place in the table.
       if (event != null
           && isDiscarded(event, discards)
           && !heldAggregates.containsKey(event.aggregateHash())) {
@@ -133,7 +143,10 @@ final class Sorter {
     }
   }
 
-  /** Parks an event that has caused the task to fail. The event comes from the slot's stream or is a fallback row, so it is first added to the table of held events. */
+  /**
+   * Parks an event that has caused the task to fail. The event comes from the slot's stream or is a
+   * fallback row, so it is first added to the table of held events.
+   */
   void park(Triage.Event event, Culprit culprit) throws SQLException {
     HeldStore.NewRow row = rowOf(event, Decision.QUEUE);
     HeldTable table = tables.tableFor(row);
@@ -141,7 +154,8 @@ final class Sorter {
   }
 
   private HeldStore.NewRow rowOf(Triage.Event event, Decision.Hold hold) {
-    // Store no position for a fallback row, because the position in its record is only a copy of the previous record's position.
+    // Store no position for a fallback row, because the position in its record is only a copy of
+    // the previous record's position.
     Position position = event.isFallbackRow() ? Position.NONE : event.position();
     long commitMicros = position.transactionId() == 0 ? 0 : position.commitMicros();
     String topic = "";

@@ -32,11 +32,16 @@ import org.outboxconnect.smt.internal.row.CapturedRow;
 import org.outboxconnect.smt.internal.row.OutboxTables;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 
-/** Decides whether an event can be sent now, or has to be parked or held. It checks the event's topic, and applies the validation rules of the SMT {@code OutboxGuard} inside the task, before the event reaches that SMT. */
+/**
+ * Decides whether an event can be sent now, or has to be parked or held. It checks the event's
+ * topic, and applies the validation rules of the SMT {@code OutboxGuard} inside the task, before
+ * the event reaches that SMT.
+ */
 public final class Triage {
 
   /**
-   * An event, or a logical decoding message that is addressed to an outbox but is not a valid event.
+   * An event, or a logical decoding message that is addressed to an outbox but is not a valid
+   * event.
    *
    * @param record the record as the SMTs will get it
    * @param change the same record converted to an insert, if it is an event
@@ -120,7 +125,8 @@ public final class Triage {
   }
 
   /**
-   * Adds the internal headers of {@link PayloadFormats}, such as the payload's format, to a record. Call it once for each record, because the rules depend on those headers.
+   * Adds the internal headers of {@link PayloadFormats}, such as the payload's format, to a record.
+   * Call it once for each record, because the rules depend on those headers.
    */
   void note(SourceRecord record) {
     if (formats.isCarried(record)) {
@@ -157,7 +163,8 @@ public final class Triage {
   }
 
   /**
-   * Decides like {@link #decide}, but ignores that the topic is held. Use it for an event that may have to be delivered before the hold on its topic can end.
+   * Decides like {@link #decide}, but ignores that the topic is held. Use it for an event that may
+   * have to be delivered before the hold on its topic can end.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {
@@ -171,7 +178,9 @@ public final class Triage {
     if (violation != null) {
       return Decision.park(violation);
     } else if (isTestEvent(event)) {
-      return Decision.SEND; // A test event of outboxctl is never held for its topic. If the topic is unavailable, the task later skips the event and reports that.
+      return Decision
+          .SEND; // A test event of outboxctl is never held for its topic. If the topic is
+      // unavailable, the task later skips the event and reports that.
     }
     return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {
       case DENIED ->

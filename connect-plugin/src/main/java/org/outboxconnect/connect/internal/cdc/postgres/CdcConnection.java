@@ -20,7 +20,8 @@ import org.outboxconnect.postgresql.internal.Jdbc;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
 /**
- * The autocommit connection on which the connector runs its own queries, as opposed to the replication connection that reads the slot. It never reconnects, so everything that is read
+ * The autocommit connection on which the connector runs its own queries, as opposed to the
+ * replication connection that reads the slot. It never reconnects, so everything that is read
  * through it describes one server. Threads may share it.
  */
 public final class CdcConnection implements AutoCloseable {
@@ -36,8 +37,8 @@ public final class CdcConnection implements AutoCloseable {
           .with("TimeZone", "UTC");
 
   /**
-   * Finds the installations, which are the schemas in which the outbox migrations ran. The query checks the function's owner, because any
-   * role could create a function with this name.
+   * Finds the installations, which are the schemas in which the outbox migrations ran. The query
+   * checks the function's owner, because any role could create a function with this name.
    */
   private static final String INSTALLATIONS =
       """
@@ -57,7 +58,11 @@ public final class CdcConnection implements AutoCloseable {
   private final Connection connection;
   private volatile List<String> installations = List.of();
 
-  /** Prevents another thread from changing the connection's {@code lock_timeout} before the statements that need that timeout have run. The Java lock is fair, so background work cannot starve the queries that new events wait for. */
+  /**
+   * Prevents another thread from changing the connection's {@code lock_timeout} before the
+   * statements that need that timeout have run. The Java lock is fair, so background work cannot
+   * starve the queries that new events wait for.
+   */
   private final ReentrantLock turn = new ReentrantLock(true);
 
   private final Set<Thread> inPeriodicWork = ConcurrentHashMap.newKeySet();
@@ -113,7 +118,9 @@ public final class CdcConnection implements AutoCloseable {
    */
   synchronized void findInstallations() throws SQLException {
     List<String> found = query(INSTALLATIONS, row -> row.getString(1));
-    if (!found.equals(installations)) { // Keep the same list instance if nothing has changed, so that callers can compare it cheaply.
+    if (!found.equals(
+        installations)) { // Keep the same list instance if nothing has changed, so that callers can
+      // compare it cheaply.
       installations = found;
     }
   }
@@ -128,7 +135,10 @@ public final class CdcConnection implements AutoCloseable {
     return installations.stream().filter(found::contains).toList();
   }
 
-  /** Calls an SQL function, and commits as durably as a writer's transaction does, so the commit also waits for the synchronous standbys. */
+  /**
+   * Calls an SQL function, and commits as durably as a writer's transaction does, so the commit
+   * also waits for the synchronous standbys.
+   */
   <T> T oneDurably(String call, RowMapper<T> mapper, Object... parameters) throws SQLException {
     return one(
         "SELECT %s FROM set_config('synchronous_commit', '%s', true)"
@@ -145,7 +155,10 @@ public final class CdcConnection implements AutoCloseable {
     return connection;
   }
 
-  /** Runs statements with the {@code lock_timeout} that the calling thread needs: a short timeout inside {@link #unlessLocked}, and the usual timeout elsewhere. */
+  /**
+   * Runs statements with the {@code lock_timeout} that the calling thread needs: a short timeout
+   * inside {@link #unlessLocked}, and the usual timeout elsewhere.
+   */
   <T> T inTurn(Work<T> statements) throws SQLException {
     String wanted =
         inPeriodicWork.contains(Thread.currentThread()) ? Jdbc.PERIODIC_LOCK_TIMEOUT : LOCK_TIMEOUT;
@@ -213,7 +226,9 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * Runs work that decodes the slot's WAL, with a network timeout of one hour. The usual timeout could be too short, because the time that decoding takes grows with the size of the slot's oldest transaction.
+   * Runs work that decodes the slot's WAL, with a network timeout of one hour. The usual timeout
+   * could be too short, because the time that decoding takes grows with the size of the slot's
+   * oldest transaction.
    */
   <T> T whileDecoding(Work<T> work) throws SQLException {
     timeOutAfter(Duration.ofHours(1));

@@ -28,7 +28,9 @@ public final class DatabaseCheck {
       "SELECT pronamespace::regnamespace::text FROM pg_proc WHERE proname = 'outbox_cdc_hold'";
 
   /**
-   * Builds the statements that add {@code created_at} to a publication's column lists. In PostgreSQL 14, {@code pg_publication_tables} lacks the columns {@code attnames} and {@code rowfilter}. These names then resolve to the nulls of the outer row, so the query stays valid.
+   * Builds the statements that add {@code created_at} to a publication's column lists. In
+   * PostgreSQL 14, {@code pg_publication_tables} lacks the columns {@code attnames} and {@code
+   * rowfilter}. These names then resolve to the nulls of the outer row, so the query stays valid.
    */
   private static final String ADD_CREATED_AT =
       """
@@ -48,7 +50,10 @@ public final class DatabaseCheck {
 
   private final Map<String, String> installationOfOutbox = new HashMap<>();
 
-  /** The installations (schemas in which the outbox migrations ran) that have a table in the publication. */
+  /**
+   * The installations (schemas in which the outbox migrations ran) that have a table in the
+   * publication.
+   */
   private final Set<String> activeInstallations = new LinkedHashSet<>();
 
   private final List<String> heartbeatInstallations = new ArrayList<>();
@@ -60,14 +65,17 @@ public final class DatabaseCheck {
   /**
    * Checks the database.
    *
-   * @throws SQLException if a query fails, or if the server is a standby. A standby is reported as a failure that can be retried, because it may be promoted at any moment.
+   * @throws SQLException if a query fails, or if the server is a standby. A standby is reported as
+   *     a failure that can be retried, because it may be promoted at any moment.
    */
   public static DatabaseCheck of(CdcConnection database, CdcConfig config) throws SQLException {
     String server = database.one(SERVER, row -> row.getString(1));
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
-      CdcConnection.tryReplication(config); // The role lacks the attribute REPLICATION, but managed services grant replication through membership in a role. So try to connect.
+      CdcConnection.tryReplication(
+          config); // The role lacks the attribute REPLICATION, but managed services grant
+      // replication through membership in a role. So try to connect.
     }
     DatabaseCheck findings = new DatabaseCheck();
     database.findInstallations();
@@ -109,7 +117,8 @@ public final class DatabaseCheck {
 
   /**
    * Returns the problem of a schema that is too old for parking. No event can be held there yet, so
-   * a task that finds this problem at its start uses {@code on.violation=fail} instead of {@code park}.
+   * a task that finds this problem at its start uses {@code on.violation=fail} instead of {@code
+   * park}.
    */
   public static Problem tooOldToPark(String policyKey) {
     return new Problem(
@@ -160,7 +169,9 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Finds the settings that conflict with the database's current state, for example because someone deploys an outdated configuration file that would undo a later change. Only validation runs this check. A task does not run it, so that the task can always restart.
+   * Finds the settings that conflict with the database's current state, for example because someone
+   * deploys an outdated configuration file that would undo a later change. Only validation runs
+   * this check. A task does not run it, so that the task can always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

@@ -32,7 +32,10 @@ public final class Failures {
                     .anyMatch(e -> e instanceof IOException || e instanceof RetriableException));
   }
 
-  /** Whether the slot cannot be decoded because pgoutput, PostgreSQL's decoding plugin, did not find the publication. The message is checked too, because a missing slot has the same SQLSTATE. */
+  /**
+   * Whether the slot cannot be decoded because pgoutput, PostgreSQL's decoding plugin, did not find
+   * the publication. The message is checked too, because a missing slot has the same SQLSTATE.
+   */
   public static boolean isUndecodable(Throwable failure) {
     return sqlCause(failure)
         .filter(sql -> "42704".equals(sql.getSQLState()))

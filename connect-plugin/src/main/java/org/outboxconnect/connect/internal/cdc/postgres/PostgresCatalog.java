@@ -38,7 +38,11 @@ final class PostgresCatalog implements Catalog {
       """;
 
   /**
-   * Tests whether the transaction is still committing, and then whether the table is a mere copy of an outbox, such as a backup or an archive. It is a copy if the publication includes it only through {@code FOR ALL TABLES} or its schema, no registry has it or its parent, and no write function was generated for its name. A partition's date suffix is ignored in that name, so that a detached partition of an outbox does not count as a copy.
+   * Tests whether the transaction is still committing, and then whether the table is a mere copy of
+   * an outbox, such as a backup or an archive. It is a copy if the publication includes it only
+   * through {@code FOR ALL TABLES} or its schema, no registry has it or its parent, and no write
+   * function was generated for its name. A partition's date suffix is ignored in that name, so that
+   * a detached partition of an outbox does not count as a copy.
    */
   private static final String COPY =
       """
@@ -119,7 +123,9 @@ final class PostgresCatalog implements Catalog {
   }
 
   /**
-   * Waits briefly until the transaction is visible, and then tests whether the table is a copy. The wait is needed because the slot can stream a transaction before other sessions see its catalog changes. Those changes become visible only when a synchronous standby has confirmed the commit.
+   * Waits briefly until the transaction is visible, and then tests whether the table is a copy. The
+   * wait is needed because the slot can stream a transaction before other sessions see its catalog
+   * changes. Those changes become visible only when a synchronous standby has confirmed the commit.
    */
   @Override
   public boolean isCopy(String schema, String table, long transactionId)

@@ -22,19 +22,24 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives the CDC relay its access to PostgreSQL. It runs the relay's queries on one connection, and starts the reader of the slot. */
+/**
+ * Gives the CDC relay its access to PostgreSQL. It runs the relay's queries on one connection, and
+ * starts the reader of the slot.
+ */
 public final class PostgresCdcStore implements CdcStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresCdcStore.class);
 
   /**
-   * The maximum number of safety copies that one call restores or deletes. The number is limited because a call has to end within the connection's
-   * timeout, also with large payloads.
+   * The maximum number of safety copies that one call restores or deletes. The number is limited
+   * because a call has to end within the connection's timeout, also with large payloads.
    */
   private static final int COPIES_PER_CALL = 2_000;
 
   /**
-   * Tests whether the publication filters rows by aggregate ID, as a shard's does. The query reads the column {@code rowfilter} through {@code to_jsonb}, because PostgreSQL 14 lacks that column. The result there is false, which is correct because that version cannot have shards.
+   * Tests whether the publication filters rows by aggregate ID, as a shard's does. The query reads
+   * the column {@code rowfilter} through {@code to_jsonb}, because PostgreSQL 14 lacks that column.
+   * The result there is false, which is correct because that version cannot have shards.
    */
   private static final String IS_SHARD =
       """
@@ -189,7 +194,9 @@ public final class PostgresCdcStore implements CdcStore {
 
   @Override
   public void onShutdown(Runnable action) {
-    // The watch treats an inactive slot as a failure only once the reader has connected. The direct reader has connected by now. Debezium connects asynchronously, so it counts as connected only after the slot has been seen active.
+    // The watch treats an inactive slot as a failure only once the reader has connected. The direct
+    // reader has connected by now. Debezium connects asynchronously, so it counts as connected only
+    // after the slot has been seen active.
     watch.start(database, () -> config.isDirect() || fallbackRows.hasSeenActiveSlot(), action);
   }
 

@@ -25,14 +25,20 @@ import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
-/** Reads fallback rows as change events. It finds them through their flags: a flag is a row of {@code outbox_fallback} that marks an outbox row as a fallback row. */
+/**
+ * Reads fallback rows as change events. It finds them through their flags: a flag is a row of
+ * {@code outbox_fallback} that marks an outbox row as a fallback row.
+ */
 final class PostgresFallbackStore implements FallbackStore {
 
   private static final int FLAGS_PER_QUERY = 512;
 
   /**
-   * Reads whether there may be flags, and the current {@link Moment}: the WAL's insert position, the server's time and a hash of the publication's tables. The result has no row if the slot is inactive.
-   * The subquery reads the LSN before the flags are looked for. The statement's snapshot is older than that LSN, but no flag is missed: the test uses either a table's size or a volatile function, and neither depends on that snapshot.
+   * Reads whether there may be flags, and the current {@link Moment}: the WAL's insert position,
+   * the server's time and a hash of the publication's tables. The result has no row if the slot is
+   * inactive. The subquery reads the LSN before the flags are looked for. The statement's snapshot
+   * is older than that LSN, but no flag is missed: the test uses either a table's size or a
+   * volatile function, and neither depends on that snapshot.
    */
   private static final String OBSERVE =
       """
@@ -47,7 +53,9 @@ final class PostgresFallbackStore implements FallbackStore {
   private static final int BYTES_PER_PAGE = 4 << 20;
 
   /**
-   * Finds the first row that no longer fits into a page, which is the group of rows that is read at once, and stops there. It measures each row's text instead of its stored size, because a stored value can be compressed.
+   * Finds the first row that no longer fits into a page, which is the group of rows that is read at
+   * once, and stops there. It measures each row's text instead of its stored size, because a stored
+   * value can be compressed.
    */
   private static final String FIRST_ROW_BEYOND_PAGE =
       """
@@ -59,7 +67,9 @@ final class PostgresFallbackStore implements FallbackStore {
       """;
 
   /**
-   * Reads the unpublished rows with the given IDs, with one lookup per ID, which {@code OFFSET 0} enforces. If the table had no planner statistics, a plain query would instead read the whole index of the unpublished rows.
+   * Reads the unpublished rows with the given IDs, with one lookup per ID, which {@code OFFSET 0}
+   * enforces. If the table had no planner statistics, a plain query would instead read the whole
+   * index of the unpublished rows.
    */
   private static final String UNPUBLISHED_ROWS =
       """
@@ -77,8 +87,9 @@ final class PostgresFallbackStore implements FallbackStore {
   private final Map<Definition, ChangeEvents.Table> tables = new HashMap<>();
 
   /**
-   * Whether a table {@code outbox_fallback} has ever been seen with pages on disk, that is, with a size above zero. Until then, only its size is read: a table without
-   * pages has no flag, and its size is cheaper to read than its rows.
+   * Whether a table {@code outbox_fallback} has ever been seen with pages on disk, that is, with a
+   * size above zero. Until then, only its size is read: a table without pages has no flag, and its
+   * size is cheaper to read than its rows.
    */
   private volatile boolean hasSeenFlagPages;
 
@@ -91,7 +102,10 @@ final class PostgresFallbackStore implements FallbackStore {
     this.events = new ChangeEvents(config);
   }
 
-  /** Checks whether there may be fallback rows. It uses a single statement, because every event from the slot waits for this check before it is sent. */
+  /**
+   * Checks whether there may be fallback rows. It uses a single statement, because every event from
+   * the slot waits for this check before it is sent.
+   */
   @Override
   public Observation observe() throws SQLException {
     StringJoiner hasFlags = new StringJoiner(" OR ").setEmptyValue("false");

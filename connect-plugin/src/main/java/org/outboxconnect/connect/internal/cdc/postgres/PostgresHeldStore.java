@@ -15,7 +15,9 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Calls the SQL functions for the table {@code outbox_held} of one installation, which is a schema in which the outbox migrations ran. In those functions, an event's sequence number is named {@code place}.
+ * Calls the SQL functions for the table {@code outbox_held} of one installation, which is a schema
+ * in which the outbox migrations ran. In those functions, an event's sequence number is named
+ * {@code place}.
  */
 record PostgresHeldStore(
     CdcConnection database,
@@ -31,7 +33,9 @@ record PostgresHeldStore(
   private static final int AGGREGATES_PER_QUERY = 20_000;
 
   /**
-   * @param outcome what happened to the held event: the lowercase name of its new {@link HeldState}, {@code delivered} if Kafka has acknowledged it, or {@code refused} if it has caused the task to fail
+   * @param outcome what happened to the held event: the lowercase name of its new {@link
+   *     HeldState}, {@code delivered} if Kafka has acknowledged it, or {@code refused} if it has
+   *     caused the task to fail
    */
   private record Outcome(long place, String outcome, String topic, @Nullable String reason) {}
 

@@ -27,7 +27,12 @@ import org.slf4j.LoggerFactory;
  * Checks that the stream still carries the rows of each outbox. Heartbeats cannot show that,
  * because they pass through another table.
  *
- * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which shows how many rows were inserted. It ends when a later heartbeat has been read from the slot. An outbox is in doubt if its sequence has moved by more than the number of rows that arrived, or if retained rows are waiting to be marked as published. Such an outbox gets a probe, a test row that has to arrive through the slot, unless a later row of that outbox has arrived. A probe that is still missing after the next round counts as lost.
+ * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which
+ * shows how many rows were inserted. It ends when a later heartbeat has been read from the slot. An
+ * outbox is in doubt if its sequence has moved by more than the number of rows that arrived, or if
+ * retained rows are waiting to be marked as published. Such an outbox gets a probe, a test row that
+ * has to arrive through the slot, unless a later row of that outbox has arrived. A probe that is
+ * still missing after the next round counts as lost.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
  */
@@ -48,7 +53,8 @@ final class PostgresProbes implements Probes {
   }
 
   /**
-   * @param dueLsn the table needs a probe unless the stream has delivered one of its rows at or after this LSN
+   * @param dueLsn the table needs a probe unless the stream has delivered one of its rows at or
+   *     after this LSN
    */
   private record Sample(long oid, String table, long lastPosition, long dueLsn, Reads reads) {}
 
@@ -61,7 +67,10 @@ final class PostgresProbes implements Probes {
   private volatile Map<String, List<Sample>> samplesByInstallation = Map.of();
   private long sampledAtLsn;
 
-  /** Whether a round is open. A background thread begins each round, and the task's thread ends it. Writing this volatile field makes the round's state visible to the other thread. */
+  /**
+   * Whether a round is open. A background thread begins each round, and the task's thread ends it.
+   * Writing this volatile field makes the round's state visible to the other thread.
+   */
   private volatile boolean isRoundOpen;
 
   private long heartbeatLsn;
@@ -130,7 +139,10 @@ final class PostgresProbes implements Probes {
       return true;
     }
     String id = String.valueOf(ChangeInspector.field(row, "id"));
-    for (Reads any : byTable.values()) { // Search all tables, because the probe's table may have been renamed since the probe was written.
+    for (Reads any :
+        byTable
+            .values()) { // Search all tables, because the probe's table may have been renamed since
+      // the probe was written.
       if (id.equals(any.probe)) {
         any.probe = null;
       }
@@ -164,14 +176,18 @@ final class PostgresProbes implements Probes {
           "Slot [%s] has skipped a probe of %s, so it may have skipped events. Writers store fallback rows until a probe arrives. [Hint: see possible_gap in outbox_status, and docs/operations/slot-recovery.md]"
               .formatted(config.slot(), lost));
     }
-    isRoundOpen = false; // Close the round last, because the probes must be written before the next round takes its samples.
+    isRoundOpen =
+        false; // Close the round last, because the probes must be written before the next round
+    // takes its samples.
   }
 
   private void probeIfDue(String installation, Sample sample) throws SQLException {
     Reads reads = sample.reads;
     long inserts = sample.lastPosition - reads.lastPosition;
     boolean isUnexplained = inserts < 0 || inserts > reads.rowsInRound;
-    // Inserts are unexplained if the sequence's movement is not covered by the rows that have arrived. If at least some rows have arrived, wait for the next round, in which a later row can show that the outbox is decoded. If no row has arrived, probe at once.
+    // Inserts are unexplained if the sequence's movement is not covered by the rows that have
+    // arrived. If at least some rows have arrived, wait for the next round, in which a later row
+    // can show that the outbox is decoded. If no row has arrived, probe at once.
     boolean isDue =
         reads.lsn < Math.max(reads.dueLsn, sample.dueLsn)
             || (isUnexplained && reads.rowsInRound == 0);
@@ -194,7 +210,12 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {
-      reads.lsn = Math.max(reads.lsn, sampledAtLsn); // The outbox cannot be probed, so assume that it has been read up to the sample. Without that, its retained rows would never be marked as published.
+      reads.lsn =
+          Math.max(
+              reads.lsn,
+              sampledAtLsn); // The outbox cannot be probed, so assume that it has been read up to
+      // the sample. Without that, its retained rows would never be marked as
+      // published.
       if (!reads.refusalLogged) {
         LOG.warn(
             "Cannot probe outbox [{}], because {}. If the slot skips its rows, that goes unnoticed.",
@@ -222,7 +243,9 @@ final class PostgresProbes implements Probes {
   }
 
   /**
-   * Records in the database that the relay is confirming an LSN, together with the LSN of the newest row that it has read from each outbox. Returns false, and records nothing, if the outboxes in the schema {@code installation} are not probed.
+   * Records in the database that the relay is confirming an LSN, together with the LSN of the
+   * newest row that it has read from each outbox. Returns false, and records nothing, if the
+   * outboxes in the schema {@code installation} are not probed.
    */
   boolean recordReads(String installation, long confirmedLsn) throws SQLException {
     List<Sample> samples = samplesByInstallation.get(installation);

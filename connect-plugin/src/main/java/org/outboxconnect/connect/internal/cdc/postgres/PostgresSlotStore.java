@@ -13,7 +13,10 @@ import org.outboxconnect.connect.internal.cdc.store.SlotStore;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 import org.outboxconnect.postgresql.internal.replication.Standbys;
 
-/** Reads and advances the replication slot, and calls the SQL functions that record its confirmed positions and its problems. */
+/**
+ * Reads and advances the replication slot, and calls the SQL functions that record its confirmed
+ * positions and its problems.
+ */
 final class PostgresSlotStore implements SlotStore {
 
   private static final Duration STANDBY_WAIT = Duration.ofSeconds(5);

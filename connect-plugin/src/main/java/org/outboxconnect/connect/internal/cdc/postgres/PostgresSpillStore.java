@@ -16,7 +16,8 @@ import org.outboxconnect.connect.internal.cdc.store.Findings;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * Reads and deletes the spilled rows of {@code outbox_held}. A spilled row has a negative value in the column {@code place}, and that value is its sequence number.
+ * Reads and deletes the spilled rows of {@code outbox_held}. A spilled row has a negative value in
+ * the column {@code place}, and that value is its sequence number.
  */
 record PostgresSpillStore(CdcConnection database, String slot, String session, State state)
     implements SpillStore {
@@ -35,9 +36,11 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
       """;
 
   /**
-   * Records whether {@code outboxctl spill} may be used on the slot. It does so in each installation, which is a schema in which the outbox migrations ran.
+   * Records whether {@code outboxctl spill} may be used on the slot. It does so in each
+   * installation, which is a schema in which the outbox migrations ran.
    *
-   * @param session the ID of the {@code Session} (one connection to the slot) that becomes the only reader of the spilled changes; null leaves the reader unchanged
+   * @param session the ID of the {@code Session} (one connection to the slot) that becomes the only
+   *     reader of the spilled changes; null leaves the reader unchanged
    * @return empty if the schema is older than V19
    */
   static Optional<SpillStore> declare(
@@ -78,7 +81,9 @@ record PostgresSpillStore(CdcConnection database, String slot, String session, S
   }
 
   /**
-   * Returns why the slot cannot be spilled, or an empty string. Spilled changes are always decoded by the connector's own decoder, even if Debezium reads the slot. With some settings, that decoder's records would differ from Debezium's, so those settings prevent spilling.
+   * Returns why the slot cannot be spilled, or an empty string. Spilled changes are always decoded
+   * by the connector's own decoder, even if Debezium reads the slot. With some settings, that
+   * decoder's records would differ from Debezium's, so those settings prevent spilling.
    */
   private static String obstacleOf(CdcConfig config, CdcConnection database) throws SQLException {
     for (String key : List.of("converters", "post.processors")) {

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores an invalid event in the database if its record for the quarantine topic cannot hold all of it. The SMT {@code OutboxGuard} calls this class before it passes such an incomplete record on.
+ * Stores an invalid event in the database if its record for the quarantine topic cannot hold all of
+ * it. The SMT {@code OutboxGuard} calls this class before it passes such an incomplete record on.
  */
 public final class QuarantinedEvents {
 
@@ -33,7 +34,8 @@ public final class QuarantinedEvents {
   }
 
   /**
-   * Stores an event. It opens its own connection, because the task's connections may have been closed since the event was read.
+   * Stores an event. It opens its own connection, because the task's connections may have been
+   * closed since the event was read.
    */
   public void keep(CapturedRow row) {
     for (int attempt = 1; ; attempt++) {

@@ -11,14 +11,16 @@ import org.outboxconnect.connect.internal.cdc.store.FallbackStore;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
- * Closes the task's replication stream when the server shuts down, even if Connect does not poll because the
- * connector is paused or Kafka is unavailable. A shutdown ends ordinary connections at once, but
- * then waits until each stream is either confirmed to its end or closed.
+ * Closes the task's replication stream when the server shuts down, even if Connect does not poll
+ * because the connector is paused or Kafka is unavailable. A shutdown ends ordinary connections at
+ * once, but then waits until each stream is either confirmed to its end or closed.
  *
- * <p>It also closes a stream that the server has given up after {@code wal_sender_timeout}. The reader of the slot cannot always detect that itself: if the network has dropped the connection silently, the connection merely looks idle.
+ * <p>It also closes a stream that the server has given up after {@code wal_sender_timeout}. The
+ * reader of the slot cannot always detect that itself: if the network has dropped the connection
+ * silently, the connection merely looks idle.
  *
- * <p>In all other cases the stream stays open, even while Connect does not poll. Closing it would make the slot inactive, and so subject to {@code
- * idle_replication_slot_timeout}.
+ * <p>In all other cases the stream stays open, even while Connect does not poll. Closing it would
+ * make the slot inactive, and so subject to {@code idle_replication_slot_timeout}.
  */
 final class ServerWatch implements AutoCloseable {
 
@@ -42,7 +44,8 @@ final class ServerWatch implements AutoCloseable {
   /**
    * Starts watching.
    *
-   * @param hasConnected whether the reader is known to have connected to the slot, after which an inactive slot counts as a failure
+   * @param hasConnected whether the reader is known to have connected to the slot, after which an
+   *     inactive slot counts as a failure
    */
   void start(CdcConnection database, BooleanSupplier hasConnected, Runnable closeStream) {
     var unused =

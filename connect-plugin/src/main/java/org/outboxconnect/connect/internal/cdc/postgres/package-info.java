@@ -1,4 +1,7 @@
-/** Implements the interfaces of the package {@code store} with SQL. It makes no decision about the order of events. */
+/**
+ * Implements the interfaces of the package {@code store} with SQL. It makes no decision about the
+ * order of events.
+ */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.postgres;
 

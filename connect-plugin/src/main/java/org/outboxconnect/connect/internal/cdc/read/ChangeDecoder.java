@@ -37,7 +37,8 @@ public final class ChangeDecoder {
   }
 
   /**
-   * Decodes one message of the pgoutput protocol into a change event. Returns null unless the message is an insert, or a logical decoding message for an outbox.
+   * Decodes one message of the pgoutput protocol into a change event. Returns null unless the
+   * message is an insert, or a logical decoding message for an outbox.
    *
    * @param lsn the message's LSN, which the replication protocol sends outside these bytes
    */
@@ -79,7 +80,10 @@ public final class ChangeDecoder {
     return events.table(relation.schema(), relation.table(), types, columns);
   }
 
-  /** Throws if the SMT {@code EventRouter} uses a column whose type this decoder cannot convert, because the records would then differ from those that Debezium produces. */
+  /**
+   * Throws if the SMT {@code EventRouter} uses a column whose type this decoder cannot convert,
+   * because the records would then differ from those that Debezium produces.
+   */
   private void requireConvertible(String table, Map<String, ColumnType> columns) {
     DirectSettings.routedColumns(config)
         .forEach(
@@ -114,7 +118,10 @@ public final class ChangeDecoder {
   }
 
   private @Nullable SourceRecord logicalMessage(PgOutput.Emitted message) {
-    if (!message.isTransactional()) { // A non-transactional message arrives between transactions, in the order of the WAL, so every transaction that committed before it has been streamed.
+    if (!message
+        .isTransactional()) { // A non-transactional message arrives between transactions, in the
+      // order of the WAL, so every transaction that committed before it has
+      // been streamed.
       transaction = new Position.Transaction(0, 0, message.lsn());
     }
     if (!OutboxChanges.isMeantForOutbox(message.prefix())) {

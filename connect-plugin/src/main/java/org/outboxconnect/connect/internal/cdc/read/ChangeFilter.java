@@ -43,13 +43,17 @@ final class ChangeFilter {
    * What is known about the changes that have one schema.
    *
    * @param envelope the schema that the chain gets
-   * @param copyIn the ID of the transaction in which the table was found to be only a backup or an archive of an outbox, or 0. That result applies only to this transaction, because the table can become an outbox later without a change to its schema
+   * @param copyIn the ID of the transaction in which the table was found to be only a backup or an
+   *     archive of an outbox, or 0. That result applies only to this transaction, because the table
+   *     can become an outbox later without a change to its schema
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
   /**
-   * @param untilMicros the latest commit time at which a logical decoding message with a given prefix is still delivered
-   * @param knownAtLsn {@code untilMicros} is up to date for the messages before this LSN, and may have to be read again for later messages
+   * @param untilMicros the latest commit time at which a logical decoding message with a given
+   *     prefix is still delivered
+   * @param knownAtLsn {@code untilMicros} is up to date for the messages before this LSN, and may
+   *     have to be read again for later messages
    */
   private record MessageWindow(double untilMicros, long knownAtLsn) {}
 
@@ -75,7 +79,8 @@ final class ChangeFilter {
   /**
    * Classifies a change.
    *
-   * @param outboxes the registered outboxes. Their rows always count as events, so that a row which lacks a column is rejected by the SMT {@code OutboxGuard} instead of being ignored.
+   * @param outboxes the registered outboxes. Their rows always count as events, so that a row which
+   *     lacks a column is rejected by the SMT {@code OutboxGuard} instead of being ignored.
    */
   Kind kindOf(SourceRecord record, Position position, Set<String> outboxes)
       throws SQLException, InterruptedException {
@@ -112,7 +117,9 @@ final class ChangeFilter {
   }
 
   /** The record that the chain gets for a change that {@link #kindOf} has just called an event. */
-  @SuppressWarnings("ReferenceEquality") // Schemas are compared by identity, because equals compares them field by field, which is slow.
+  @SuppressWarnings(
+      "ReferenceEquality") // Schemas are compared by identity, because equals compares them field
+  // by field, which is slow.
   SourceRecord event(SourceRecord change) {
     Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
     return envelope == change.valueSchema() ? change : ChangeEvents.withEnvelope(change, envelope);
@@ -122,7 +129,8 @@ final class ChangeFilter {
    * Returns the record that the chain gets for a logical decoding message. Returns null for a
    * message that is not this connector's to deliver.
    *
-   * @param walEnd an LSN that the server had already reached before this call, and that lies after the record
+   * @param walEnd an LSN that the server had already reached before this call, and that lies after
+   *     the record
    */
   @Nullable SourceRecord unlessForeignMessage(SourceRecord record, Position position, long walEnd)
       throws SQLException {
@@ -143,7 +151,8 @@ final class ChangeFilter {
     if (position.commitMicros() > window.untilMicros) {
       return null;
     }
-    // Convert the message to a row once, here. If it stayed a message, Triage, SendGate and the SMT OutboxMessage would each have to parse it.
+    // Convert the message to a row once, here. If it stayed a message, Triage, SendGate and the SMT
+    // OutboxMessage would each have to parse it.
     Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
     if (event.isPresent()) {
       return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));
@@ -153,7 +162,9 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // The time is negative only if the prefix names another relay's table. If the chain has the SMT OutboxMessage, deliver all other messages, whenever they committed. That includes a message whose prefix names no table, about which the SMT OutboxGuard then decides.
+    // The time is negative only if the prefix names another relay's table. If the chain has the SMT
+    // OutboxMessage, deliver all other messages, whenever they committed. That includes a message
+    // whose prefix names no table, about which the SMT OutboxGuard then decides.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

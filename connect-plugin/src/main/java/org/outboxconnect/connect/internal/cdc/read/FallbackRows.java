@@ -24,7 +24,13 @@ import org.outboxconnect.connect.internal.cdc.store.Moment;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Merges fallback rows into the stream of changes. Each fallback row has a flag, which is its entry in {@code outbox_fallback}. <p>A fallback row is due, that is, it has to be sent, before every change that was written after it. A later event of the same aggregate is written only after the row has committed. A query that starts after a change was written therefore sees every flag that matters to that change, so one query covers a whole backlog.
+ * Merges fallback rows into the stream of changes. Each fallback row has a flag, which is its entry
+ * in {@code outbox_fallback}.
+ *
+ * <p>A fallback row is due, that is, it has to be sent, before every change that was written after
+ * it. A later event of the same aggregate is written only after the row has committed. A query that
+ * starts after a change was written therefore sees every flag that matters to that change, so one
+ * query covers a whole backlog.
  */
 public final class FallbackRows {
 
@@ -56,7 +62,8 @@ public final class FallbackRows {
   /** Whether rows must be sent before this change. */
   boolean areDueBefore(Position change) throws SQLException {
     long lsn = change.lsn();
-    // Query again if the change has committed since the last query, because its own transaction may have written flags too. Overlooking one of those flags only causes a duplicate.
+    // Query again if the change has committed since the last query, because its own transaction may
+    // have written flags too. Overlooking one of those flags only causes a duplicate.
     boolean committedSinceQuery =
         change.commitMicros() >= queriedAt.micros()
             && change.transactionId() != queriedForTransaction;
@@ -98,7 +105,10 @@ public final class FallbackRows {
     }
   }
 
-  /** Returns some of the due rows, or none while too many rows are in flight, that is, returned but not yet deleted. */
+  /**
+   * Returns some of the due rows, or none while too many rows are in flight, that is, returned but
+   * not yet deleted.
+   */
   List<SourceRecord> take(long beforeLsn, Position position)
       throws SQLException, InterruptedException {
     if (inFlight.size() >= MAX_IN_FLIGHT) {
@@ -117,11 +127,13 @@ public final class FallbackRows {
     Map<Flag, SourceRecord> rows = store.read(table, due, position);
     inFlight.addAll(rows.keySet());
     if (sent.size() > MAX_REMEMBERED) {
-      sent.clear(); // Forgetting a sent row is safe. At worst, the row is sent again when it arrives through the slot.
+      sent.clear(); // Forgetting a sent row is safe. At worst, the row is sent again when it
+      // arrives through the slot.
     }
     rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
     sentCommittedBefore = queriedAt.lsn();
-    // Delete the flags for which no unpublished row was found. Those rows were resent, polled or deleted in the meantime.
+    // Delete the flags for which no unpublished row was found. Those rows were resent, polled or
+    // deleted in the meantime.
     store.delete(due.stream().filter(flag -> !rows.containsKey(flag)).toList());
     return due.stream()
         .filter(rows::containsKey)
@@ -161,7 +173,10 @@ public final class FallbackRows {
     return event;
   }
 
-  /** Deletes the fallback rows that Kafka has acknowledged or that have been stored as held events, and returns their number. */
+  /**
+   * Deletes the fallback rows that Kafka has acknowledged or that have been stored as held events,
+   * and returns their number.
+   */
   public int deleteDelivered(SentFlags sentFlags) throws SQLException {
     List<Flag> flags = sentFlags.takeDeletable();
     if (!flags.isEmpty()) {

@@ -18,9 +18,13 @@ import org.outboxconnect.connect.internal.cdc.store.Probes;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * Turns the slot's changes and the fallback rows into one ordered sequence of records. An instance lasts for one {@code Session}, which is one connection to the slot.
+ * Turns the slot's changes and the fallback rows into one ordered sequence of records. An instance
+ * lasts for one {@code Session}, which is one connection to the slot.
  *
- * <p>A fallback row is in no stream, but has to arrive before the later events of its aggregate. A change therefore waits until the fallback rows that were written before it have been returned. This class also drops the changes that an earlier session has delivered, and those that are not events.
+ * <p>A fallback row is in no stream, but has to arrive before the later events of its aggregate. A
+ * change therefore waits until the fallback rows that were written before it have been returned.
+ * This class also drops the changes that an earlier session has delivered, and those that are not
+ * events.
  */
 public final class Merge {
 
@@ -55,7 +59,8 @@ public final class Merge {
     this.probes = store.probes();
     this.origin = origin;
     this.delivered = delivered;
-    // Give the initial position an empty session ID, so that it is never confirmed to the slot. It comes from an earlier session, which may have read from another server.
+    // Give the initial position an empty session ID, so that it is never confirmed to the slot. It
+    // comes from an earlier session, which may have read from another server.
     this.previous = delivered.from(new Position.Origin(origin.source(), "", 0));
   }
 
@@ -84,8 +89,9 @@ public final class Merge {
   }
 
   /**
-   * Passes the receipt, which shows when Kafka has acknowledged the records, to the stream. It does so only once all changes of the stream's last poll are processed. Call it when
-   * every record that {@link #next} has returned is held, or covered by the receipt.
+   * Passes the receipt, which shows when Kafka has acknowledged the records, to the stream. It does
+   * so only once all changes of the stream's last poll are processed. Call it when every record
+   * that {@link #next} has returned is held, or covered by the receipt.
    */
   public void sent(Receipt receipt) {
     if (changes.isEmpty()) {
@@ -93,14 +99,18 @@ public final class Merge {
     }
   }
 
-  /** Returns the position of the previous record, as the offset for a record that has no position of its own. Use it only when every record so far has been passed on for sending or stored as held. */
+  /**
+   * Returns the position of the previous record, as the offset for a record that has no position of
+   * its own. Use it only when every record so far has been passed on for sending or stored as held.
+   */
   public Position previous() {
     return previous;
   }
 
   private boolean waitsForFallbackRows(SourceRecord change) throws SQLException {
     if (filter.isNew(change)) {
-      catalog.findInstallations(); // An unknown table may be an outbox in a newly migrated schema, which has its own registry and fallback rows.
+      catalog.findInstallations(); // An unknown table may be an outbox in a newly migrated schema,
+      // which has its own registry and fallback rows.
     }
     if (stream.isInherited()) {
       return false;

@@ -8,7 +8,9 @@ import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.delivery.Receipt;
 
 /**
- * The flags of the fallback rows that a task has sent or held, until they can be deleted. A flag is a row's entry in {@code outbox_fallback}. This object outlives a {@code Session}, which is one connection to the slot, because Kafka's acknowledgment can arrive after the session has failed.
+ * The flags of the fallback rows that a task has sent or held, until they can be deleted. A flag is
+ * a row's entry in {@code outbox_fallback}. This object outlives a {@code Session}, which is one
+ * connection to the slot, because Kafka's acknowledgment can arrive after the session has failed.
  */
 public final class SentFlags {
 
@@ -28,7 +30,9 @@ public final class SentFlags {
   }
 
   /**
-   * Forgets the flags of held events. Call it when a session begins, because the new session may reach a database that was restored from a backup and lacks those held events. Their fallback rows must then not be deleted.
+   * Forgets the flags of held events. Call it when a session begins, because the new session may
+   * reach a database that was restored from a backup and lacks those held events. Their fallback
+   * rows must then not be deleted.
    */
   public void forgetHeld() {
     held.clear();

@@ -22,7 +22,8 @@ public final class SpillTable {
   }
 
   /**
-   * Returns the position up to which changes have already been delivered and can be skipped. It does the same as {@link Slot#resume}, but considers the spilled changes as well as the slot.
+   * Returns the position up to which changes have already been delivered and can be skipped. It
+   * does the same as {@link Slot#resume}, but considers the spilled changes as well as the slot.
    *
    * @param sent the position of the last record of this task that Kafka has acknowledged
    */
@@ -36,11 +37,16 @@ public final class SpillTable {
     } else if (stored.isFrom(config) && deleteBefore(stored)) {
       return stored;
     }
-    // Use no offset, so that everything is sent again. An offset that points into the slot does not prove that the spilled changes were sent. Once the spilled changes are repeated, all later changes must be repeated too, or the held events would end up in the wrong order.
+    // Use no offset, so that everything is sent again. An offset that points into the slot does not
+    // prove that the spilled changes were sent. Once the spilled changes are repeated, all later
+    // changes must be repeated too, or the held events would end up in the wrong order.
     return Position.NONE;
   }
 
-  /** Whether spilled changes were waiting when a {@code Session} (one connection to the slot) began with the offset that is still stored. Such an offset may not cover those changes. */
+  /**
+   * Whether spilled changes were waiting when a {@code Session} (one connection to the slot) began
+   * with the offset that is still stored. Such an offset may not cover those changes.
+   */
   public boolean isOffsetStale() {
     return store.state().isOffsetStale();
   }

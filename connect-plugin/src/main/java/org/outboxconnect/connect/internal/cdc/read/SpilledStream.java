@@ -22,7 +22,13 @@ import org.outboxconnect.relay.internal.engine.Ticker;
  * A stream that begins with the spilled changes, so that they are filtered, merged with fallback
  * rows and parked like all others.
  *
- * <p>It reads the spilled changes only after the slot has yielded its first change. From then on the relay's reader has the slot, so no spill can add further changes before that first change. The slot's changes then wait until the last spilled change is deleted, so that after a reconnect the task never repeats a change without those that follow it. <p>Spilled changes are read in pages. A page is deleted when its {@link Receipt} shows that Kafka has acknowledged it.
+ * <p>It reads the spilled changes only after the slot has yielded its first change. From then on
+ * the relay's reader has the slot, so no spill can add further changes before that first change.
+ * The slot's changes then wait until the last spilled change is deleted, so that after a reconnect
+ * the task never repeats a change without those that follow it.
+ *
+ * <p>Spilled changes are read in pages. A page is deleted when its {@link Receipt} shows that Kafka
+ * has acknowledged it.
  */
 public final class SpilledStream implements ChangeStream {
 
@@ -137,7 +143,8 @@ public final class SpilledStream implements ChangeStream {
   }
 
   /**
-   * Deletes the pages that Kafka has acknowledged. Also call it when the connection to the slot ends, so that the next connection to the slot sends few duplicates.
+   * Deletes the pages that Kafka has acknowledged. Also call it when the connection to the slot
+   * ends, so that the next connection to the slot sends few duplicates.
    */
   public void deleteAcknowledged() throws SQLException {
     SentPage acknowledged = null;

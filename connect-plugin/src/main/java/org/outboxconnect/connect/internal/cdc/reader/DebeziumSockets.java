@@ -24,7 +24,8 @@ public final class DebeziumSockets implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DebeziumSockets.class);
 
-  // The names of JDBC driver properties. The driver creates the socket factory from its class name, and passes the properties to that factory.
+  // The names of JDBC driver properties. The driver creates the socket factory from its class name,
+  // and passes the properties to that factory.
   private static final String FACTORY = "socketFactory";
   private static final String OWNER = "outboxSocketOwner";
   private static final String ORIGINAL_FACTORY = "outboxOriginalSocketFactory";
@@ -38,7 +39,9 @@ public final class DebeziumSockets implements AutoCloseable {
   DebeziumSockets() {}
 
   /**
-   * Changes Debezium's settings so that its sockets are collected. It does nothing if the JDBC driver has another class loader than this plugin, because the driver would then be unable to load {@link Factory}.
+   * Changes Debezium's settings so that its sockets are collected. It does nothing if the JDBC
+   * driver has another class loader than this plugin, because the driver would then be unable to
+   * load {@link Factory}.
    */
   void track(Map<String, String> settings) {
     if (!FastPath.sharesClassLoader("org.postgresql.Driver")) {
@@ -74,7 +77,10 @@ public final class DebeziumSockets implements AutoCloseable {
     }
   }
 
-  /** A socket factory that records each socket that it creates. It delegates the creation to the factory that the driver would use without this class. */
+  /**
+   * A socket factory that records each socket that it creates. It delegates the creation to the
+   * factory that the driver would use without this class.
+   */
   public static final class Factory extends SocketFactory {
     private final String owner;
     private final SocketFactory original;

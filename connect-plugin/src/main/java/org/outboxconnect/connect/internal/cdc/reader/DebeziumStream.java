@@ -29,7 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of Debezium's task. Debezium's classes are loaded by name, so that this plugin works with whichever Debezium version is in its plugin folder, and can be loaded even if Debezium is missing.
+ * One run of Debezium's task. Debezium's classes are loaded by name, so that this plugin works with
+ * whichever Debezium version is in its plugin folder, and can be loaded even if Debezium is
+ * missing.
  */
 public final class DebeziumStream implements ChangeStream {
 
@@ -50,13 +52,18 @@ public final class DebeziumStream implements ChangeStream {
   private final Position.Origin origin;
 
   /**
-   * The source partition of all records. It equals Debezium's source partition, and replaces it in each record. Debezium creates a new map for each record, and Connect would have to compare those maps by content.
+   * The source partition of all records. It equals Debezium's source partition, and replaces it in
+   * each record. Debezium creates a new map for each record, and Connect would have to compare
+   * those maps by content.
    */
   private final Map<String, String> partition;
 
   private Position previous = Position.NONE;
 
-  /** The position to confirm to the slot. Debezium gets it in place of Connect's stored offset when it reads that offset, and then confirms it. */
+  /**
+   * The position to confirm to the slot. Debezium gets it in place of Connect's stored offset when
+   * it reads that offset, and then confirms it.
+   */
   private volatile @Nullable Position confirmed;
 
   private DebeziumStream(
@@ -99,7 +106,8 @@ public final class DebeziumStream implements ChangeStream {
     UnrelatedTables unrelated = new UnrelatedTables(database, config);
     Map<String, String> settings = config.forDebezium();
     settings.put("table.exclude.list", unrelated.find());
-    // Pass our session settings as startup options, because Debezium runs no statement of ours on its replication connection. The user's options come last, so they take precedence.
+    // Pass our session settings as startup options, because Debezium runs no statement of ours on
+    // its replication connection. The user's options come last, so they take precedence.
     settings.remove("database.options");
     settings.put(
         "driver.options",
@@ -200,7 +208,8 @@ public final class DebeziumStream implements ChangeStream {
   }
 
   /**
-   * Stops Debezium's task, and closes its sockets if that takes too long. While it stops, Debezium waits for the server's answer, which never comes on a silently dropped connection.
+   * Stops Debezium's task, and closes its sockets if that takes too long. While it stops, Debezium
+   * waits for the server's answer, which never comes on a silently dropped connection.
    */
   @Override
   public void close() {

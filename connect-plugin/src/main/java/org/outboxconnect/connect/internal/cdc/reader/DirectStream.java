@@ -29,7 +29,10 @@ import org.postgresql.replication.PGReplicationStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The direct reader, which streams the slot without Debezium. It owns a replication connection, and decodes the messages on the thread that polls. */
+/**
+ * The direct reader, which streams the slot without Debezium. It owns a replication connection, and
+ * decodes the messages on the thread that polls.
+ */
 public final class DirectStream implements ChangeStream {
 
   private static final Logger LOG = LoggerFactory.getLogger(DirectStream.class);
@@ -66,7 +69,8 @@ public final class DirectStream implements ChangeStream {
     this.idleNanos = config.idleWait().toNanos();
     long timeout = watched(this::prepare);
     this.stream = watched(() -> replicate(config));
-    // Send status updates from a timer. Connect does not poll while it is paused or Kafka is slow, and without updates the server would disconnect.
+    // Send status updates from a timer. Connect does not poll while it is paused or Kafka is slow,
+    // and without updates the server would disconnect.
     long interval =
         Math.min(
             config.statusInterval().toMillis(), timeout == 0 ? Long.MAX_VALUE : timeout / 4 + 1);
@@ -79,7 +83,8 @@ public final class DirectStream implements ChangeStream {
   public static ChangeStream start(CdcConfig config, Catalog catalog, Position.Origin origin)
       throws SQLException {
     Properties properties = config.driverProperties();
-    // Turn the socket timeout off. If it expired in the middle of a message, the driver would assume that the socket is empty, and would then misread the rest of the message.
+    // Turn the socket timeout off. If it expired in the middle of a message, the driver would
+    // assume that the socket is empty, and would then misread the rest of the message.
     properties.setProperty("socketTimeout", "0");
     if (FastPath.sharesClassLoader("org.postgresql.Driver")) {
       properties.putIfAbsent("socketFactory", PeekingSocketFactory.class.getName());
@@ -120,13 +125,19 @@ public final class DirectStream implements ChangeStream {
         .withSlotOption("proto_version", 1)
         .withSlotOption("publication_names", config.publication())
         .withSlotOption("messages", true)
-        .withStatusInterval(24, TimeUnit.HOURS) // The interval is very long, because the driver also uses it as the socket's timeout. This class sends the status updates from its own timer.
-        .withAutomaticFlush(false) // With automatic flushing, the driver would confirm positions whose events Kafka has not acknowledged.
+        .withStatusInterval(
+            24, TimeUnit.HOURS) // The interval is very long, because the driver also uses it as the
+        // socket's timeout. This class sends the status updates from its own timer.
+        .withAutomaticFlush(
+            false) // With automatic flushing, the driver would confirm positions whose events Kafka
+        // has not acknowledged.
         .start();
   }
 
   /**
-   * Runs a call of the driver, and aborts the connection if it takes too long. This also detects a read that is stuck in the middle of a message. Such a read holds the driver's lock, and so blocks the next status update, which runs through this method.
+   * Runs a call of the driver, and aborts the connection if it takes too long. This also detects a
+   * read that is stuck in the middle of a message. Such a read holds the driver's lock, and so
+   * blocks the next status update, which runs through this method.
    */
   private <T> T watched(CdcConnection.Work<T> call) throws SQLException {
     Future<?> abort = timer.schedule(this::abort, MAX_SILENCE.toMillis(), TimeUnit.MILLISECONDS);
@@ -165,7 +176,10 @@ public final class DirectStream implements ChangeStream {
         });
   }
 
-  /** Reads a batch of changes. The batch ends when it has a record and the socket has no more data, when it is full, or when nothing arrives within the idle time. */
+  /**
+   * Reads a batch of changes. The batch ends when it has a record and the socket has no more data,
+   * when it is full, or when nothing arrives within the idle time.
+   */
   @Override
   public List<SourceRecord> poll() throws SQLException, InterruptedException {
     List<SourceRecord> batch = new ArrayList<>();
@@ -193,7 +207,8 @@ public final class DirectStream implements ChangeStream {
     ByteBuffer message = stream.readPending();
     SQLException failure = failedStatus;
     if (message == null && failure != null) {
-      throw failure; // Report the failed status update. If the user has configured a socket factory, a read cannot tell a closed connection from an idle connection.
+      throw failure; // Report the failed status update. If the user has configured a socket
+      // factory, a read cannot tell a closed connection from an idle connection.
     }
     return message == null && pace.pauseIfBusy() ? stream.readPending() : message;
   }
@@ -206,7 +221,10 @@ public final class DirectStream implements ChangeStream {
     sendStatus();
   }
 
-  /** Closes the connection without first closing the driver's replication stream, because closing that stream would read the rest of a backlog. */
+  /**
+   * Closes the connection without first closing the driver's replication stream, because closing
+   * that stream would read the rest of a backlog.
+   */
   @Override
   public void close() {
     timer.shutdownNow();

@@ -10,7 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a task uses the <i>fast path</i>: the classes of the package {@code fast}, which speed Debezium up by using its internals. It creates those classes by name, so that they are never linked against a Debezium version other than the tested version.
+ * Decides whether a task uses the <i>fast path</i>: the classes of the package {@code fast}, which
+ * speed Debezium up by using its internals. It creates those classes by name, so that they are
+ * never linked against a Debezium version other than the tested version.
  */
 public final class FastPath {
 
@@ -73,9 +75,15 @@ public final class FastPath {
       throws ReflectiveOperationException {
     settings.put("driver.socketFactory", PeekingSocketFactory.class.getName());
     settings.put("sourceinfo.struct.maker", PACKAGE + "SampledLag");
-    settings.put("poll.interval.ms", "1"); // Keep this sleep short. Even on the fast path, Debezium sleeps for this interval after five empty reads.
     settings.put(
-        "max.queue.size", String.valueOf(Integer.MAX_VALUE)); // Debezium's limits on its queue are turned off, because HandOver, which replaces that queue, enforces its own limits.
+        "poll.interval.ms",
+        "1"); // Keep this sleep short. Even on the fast path, Debezium sleeps for this interval
+    // after five empty reads.
+    settings.put(
+        "max.queue.size",
+        String.valueOf(
+            Integer.MAX_VALUE)); // Debezium's limits on its queue are turned off, because HandOver,
+    // which replaces that queue, enforces its own limits.
     settings.put("max.queue.size.in.bytes", "0");
     return Class.forName(PACKAGE + "WakingTask")
         .asSubclass(SourceTask.class)

@@ -6,13 +6,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.outboxconnect.postgresql.internal.PeekingSocketFactory;
 
-/** Decides how a reader of the replication connection waits when the socket has no data. Normally the reader wakes up as soon as bytes arrive. During a backlog it first pauses briefly, so that more messages collect. Not thread-safe. */
+/**
+ * Decides how a reader of the replication connection waits when the socket has no data. Normally
+ * the reader wakes up as soon as bytes arrive. During a backlog it first pauses briefly, so that
+ * more messages collect. Not thread-safe.
+ */
 public final class SocketPace {
 
   private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The reader counts as busy if it gets at least this many messages per window of 10 ms. That is 20,000 messages per second, the rate at which waking up for each message costs more than processing the message.
+   * The reader counts as busy if it gets at least this many messages per window of 10 ms. That is
+   * 20,000 messages per second, the rate at which waking up for each message costs more than
+   * processing the message.
    */
   private static final int BUSY_MESSAGES_PER_WINDOW = 200;
 
@@ -48,7 +54,8 @@ public final class SocketPace {
    * Waits until the socket has bytes to read. It waits outside the driver, whose lock stays free
    * for confirmations and keep-alives.
    *
-   * @return whether bytes have arrived before the deadline, which is a value of {@link System#nanoTime}
+   * @return whether bytes have arrived before the deadline, which is a value of {@link
+   *     System#nanoTime}
    */
   public static boolean awaitBytes(long deadline) throws SQLException, InterruptedException {
     long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());

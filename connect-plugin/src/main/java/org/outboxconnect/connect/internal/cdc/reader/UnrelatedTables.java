@@ -9,8 +9,10 @@ import org.outboxconnect.connect.internal.cdc.postgres.CdcConnection;
 import org.outboxconnect.connect.internal.cdc.store.Moment;
 
 /**
- * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them. Debezium reads the definition of every table that passes its filter, which is slow and fails for some tables. They are excluded by name, because an include list would
- * miss an outbox that is added, renamed or dropped while its events are in the slot.
+ * Finds the tables that have nothing to do with an outbox, so that Debezium does not load them.
+ * Debezium reads the definition of every table that passes its filter, which is slow and fails for
+ * some tables. They are excluded by name, because an include list would miss an outbox that is
+ * added, renamed or dropped while its events are in the slot.
  */
 final class UnrelatedTables {
 
@@ -69,7 +71,9 @@ final class UnrelatedTables {
   }
 
   /**
-   * Throws if a published table has taken an excluded name, which makes the task reconnect with a new exclude list. The slot then repeats that table's changes, because no later change has been handed to Connect.
+   * Throws if a published table has taken an excluded name, which makes the task reconnect with a
+   * new exclude list. The slot then repeats that table's changes, because no later change has been
+   * handed to Connect.
    */
   void verify(Moment moment) throws SQLException {
     if (publishesAllTables

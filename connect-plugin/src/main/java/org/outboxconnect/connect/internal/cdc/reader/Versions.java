@@ -5,7 +5,8 @@ import java.util.regex.Pattern;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * Checks the versions of Debezium and the driver. The plugin's slim archive includes neither, so with that archive they can be any versions that the plugin folder contains.
+ * Checks the versions of Debezium and the driver. The plugin's slim archive includes neither, so
+ * with that archive they can be any versions that the plugin folder contains.
  */
 final class Versions {
 
@@ -21,7 +22,8 @@ final class Versions {
                   + " [Hint: upgrade Debezium, or use the polling relay]")
               .formatted(debezium));
     }
-    // pgjdbc 42.7 confirms the LSN of keepalive messages. That LSN can lie beyond events that Kafka has not acknowledged. Debezium turns this behaviour off only from version 3.2 on.
+    // pgjdbc 42.7 confirms the LSN of keepalive messages. That LSN can lie beyond events that Kafka
+    // has not acknowledged. Debezium turns this behaviour off only from version 3.2 on.
     if (isBefore(debezium, 3, 2) && !isBefore(driver, 42, 7)) {
       throw new ConnectException(
           ("With Debezium %s, PostgreSQL driver %s can advance the slot past events that Kafka has"
@@ -32,7 +34,8 @@ final class Versions {
   }
 
   /**
-   * Whether a version is older than the given one. A version that cannot be parsed counts as new enough.
+   * Whether a version is older than the given one. A version that cannot be parsed counts as new
+   * enough.
    */
   private static boolean isBefore(String version, int major, int minor) {
     Matcher parts = MAJOR_MINOR.matcher(version);

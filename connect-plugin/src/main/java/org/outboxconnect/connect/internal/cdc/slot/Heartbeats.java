@@ -10,7 +10,10 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Says when the relay's next heartbeat is due. Each heartbeat carries the <i>acknowledged time</i>: the commit time of the newest earlier heartbeat up to which Kafka has acknowledged every record. That lets {@code outbox_status} show the relay's progress without waiting for Connect's offset flush.
+ * Says when the relay's next heartbeat is due. Each heartbeat carries the <i>acknowledged time</i>:
+ * the commit time of the newest earlier heartbeat up to which Kafka has acknowledged every record.
+ * That lets {@code outbox_status} show the relay's progress without waiting for Connect's offset
+ * flush.
  */
 public final class Heartbeats {
 
@@ -37,17 +40,24 @@ public final class Heartbeats {
 
   /** Notes an offset that Connect has stored, for a worker that reports no acknowledgments. */
   public void stored(Position offset) {
-    storedMicros.set(offset.commitMicros() - 1); // Use the time just before the commit, because the offset may cover only a part of its transaction.
+    storedMicros.set(
+        offset.commitMicros()
+            - 1); // Use the time just before the commit, because the offset may cover only a part
+    // of its transaction.
   }
 
   /**
-   * Whether a heartbeat is due. A heartbeat is due before the interval has ended if the acknowledged time has advanced by more than three intervals since the last heartbeat. That happens when the relay catches up after a restart, and the early heartbeat shows the progress in the status sooner.
+   * Whether a heartbeat is due. A heartbeat is due before the interval has ended if the
+   * acknowledged time has advanced by more than three intervals since the last heartbeat. That
+   * happens when the relay catches up after a restart, and the early heartbeat shows the progress
+   * in the status sooner.
    */
   public boolean isDue() {
     while (!inFlight.isEmpty() && inFlight.getFirst().receipt.isAcknowledgedWithHeartbeats()) {
       acknowledgedMicros = inFlight.removeFirst().commitMicros;
     }
-    // Use the most recently noted time, even if an earlier one was greater, because the server's clock can be set back.
+    // Use the most recently noted time, even if an earlier one was greater, because the server's
+    // clock can be set back.
     long stored = storedMicros.getAndSet(0);
     acknowledgedMicros = stored > 0 ? stored : acknowledgedMicros;
     return ticker.nanos() - nextNanos >= 0

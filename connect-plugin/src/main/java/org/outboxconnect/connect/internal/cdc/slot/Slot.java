@@ -13,12 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides where streaming resumes at the start of a {@code Session}, which is one connection to the slot.
+ * Decides where streaming resumes at the start of a {@code Session}, which is one connection to the
+ * slot.
  *
  * <p>The slot always has every undelivered event, but also delivered ones: it trails the offset
  * that Connect stores, and a crash rewinds it. That offset can suppress those duplicates, but after
- * a restore it belongs to another WAL history, in which it would skip new events. The LSN, the system identifier and the timeline cannot prove that the history is the same, because a restored copy can repeat them all. So the slot
- * moves to an offset only if it contains that offset's transaction.
+ * a restore it belongs to another WAL history, in which it would skip new events. The LSN, the
+ * system identifier and the timeline cannot prove that the history is the same, because a restored
+ * copy can repeat them all. So the slot moves to an offset only if it contains that offset's
+ * transaction.
  */
 public final class Slot {
 
@@ -26,12 +29,17 @@ public final class Slot {
 
   /**
    * Matches the SQLSTATEs of an exceeded limit: temporary files, disk, memory, program limits and
-   * cancellation. Verifying an offset peeks into the slot, which makes the server store whole transactions. A peek that exceeds a limit would do so on every retry, so the session continues without the verification. Streaming does not hit the same limit, because the server then sends the changes instead of storing them as a query's result.
+   * cancellation. Verifying an offset peeks into the slot, which makes the server store whole
+   * transactions. A peek that exceeds a limit would do so on every retry, so the session continues
+   * without the verification. Streaming does not hit the same limit, because the server then sends
+   * the changes instead of storing them as a query's result.
    */
   private static final String OVER_A_LIMIT = "53...|54...|57014";
 
   /**
-   * The LSN that the standbys have to reach, so that they have the spilled events, before the slot may be advanced past those events. A task keeps this LSN across sessions. If each session chose the current LSN instead, a lagging standby might never reach it.
+   * The LSN that the standbys have to reach, so that they have the spilled events, before the slot
+   * may be advanced past those events. A task keeps this LSN across sessions. If each session chose
+   * the current LSN instead, a lagging standby might never reach it.
    */
   public static final class SpillWait {
     private long lastSpilledMicros;
@@ -74,13 +82,16 @@ public final class Slot {
             config.slot(),
             PgOutput.lsnText(confirmed),
             e.getMessage());
-        return stored; // The unverified offset is safe to use, because it suppresses only changes of a transaction with the same ID and commit time.
+        return stored; // The unverified offset is safe to use, because it suppresses only changes
+        // of a transaction with the same ID and commit time.
       }
       advanceTo(stored);
     } else if (stored.isFromDebezium()
         && stored.commitLsn() > 0
         && stored.commitLsn() < confirmed) {
-      // The slot is ahead of Debezium's offset, so events may have been skipped. This connector's own offsets need no such test, because the database records their confirmations and detects the gap from that record.
+      // The slot is ahead of Debezium's offset, so events may have been skipped. This connector's
+      // own offsets need no such test, because the database records their confirmations and detects
+      // the gap from that record.
       store.reportGap(
           "slot \"%s\" is at %s, beyond the stored offset %s"
               .formatted(
@@ -92,9 +103,16 @@ public final class Slot {
   }
 
   /**
-   * Moves the slot past the last spilled transaction, if the slot still contains that transaction. That happens when the spill was interrupted before it had advanced the slot, or when a crash has undone the advance. The slot keeps its position if it cannot be proven to contain the transaction, or if the standbys do not have the spilled events yet. The slot then repeats the spilled events, which causes duplicates.
+   * Moves the slot past the last spilled transaction, if the slot still contains that transaction.
+   * That happens when the spill was interrupted before it had advanced the slot, or when a crash
+   * has undone the advance. The slot keeps its position if it cannot be proven to contain the
+   * transaction, or if the standbys do not have the spilled events yet. The slot then repeats the
+   * spilled events, which causes duplicates.
    *
-   * <p>A task with {@code on.violation=park} waits for the standbys instead of accepting the duplicates. The reason is that a repeated event moves to the end of the held events, so their order is wrong until all have been repeated. If a later session moved the slot past the remaining events before they were repeated, the order would stay wrong.
+   * <p>A task with {@code on.violation=park} waits for the standbys instead of accepting the
+   * duplicates. The reason is that a repeated event moves to the end of the held events, so their
+   * order is wrong until all have been repeated. If a later session moved the slot past the
+   * remaining events before they were repeated, the order would stay wrong.
    */
   public void passSpilled(SpillStore.State spills) throws SQLException, InterruptedException {
     Position last = spills.lastSpilled();
@@ -143,7 +161,10 @@ public final class Slot {
             PgOutput.lsnText(stored.commitLsn()), config.slot(), PgOutput.lsnText(confirmed));
   }
 
-  /** Reports why the stored offset cannot be used, and returns {@link Position#NONE} to use in its place. Under exactly-once it throws instead. */
+  /**
+   * Reports why the stored offset cannot be used, and returns {@link Position#NONE} to use in its
+   * place. Under exactly-once it throws instead.
+   */
   public Position rejectOffset(String reason) throws SQLException {
     store.reportGap(reason);
     if (config.requiresExactlyOnce()) {

@@ -1,4 +1,6 @@
-/** Decides where the relay resumes in the slot after it connects, and when it writes a heartbeat. */
+/**
+ * Decides where the relay resumes in the slot after it connects, and when it writes a heartbeat.
+ */
 @NullMarked
 package org.outboxconnect.connect.internal.cdc.slot;
 

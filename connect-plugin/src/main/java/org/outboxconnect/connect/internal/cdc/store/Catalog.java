@@ -9,7 +9,8 @@ import org.outboxconnect.connect.internal.cdc.change.Column;
 public interface Catalog {
 
   /**
-   * The installations, which are the quoted schemas in which the migrations ran, as {@link #findInstallations} last saw them.
+   * The installations, which are the quoted schemas in which the migrations ran, as {@link
+   * #findInstallations} last saw them.
    */
   List<String> installations();
 
@@ -26,13 +27,17 @@ public interface Catalog {
   boolean mayBeOutbox(String schema, String table, List<String> columns) throws SQLException;
 
   /**
-   * Whether a table that no registry lists is a backup or an archive, which is in the publication only because that publication includes all tables.
+   * Whether a table that no registry lists is a backup or an archive, which is in the publication
+   * only because that publication includes all tables.
    *
    * @param transactionId the transaction that has inserted into the table
    */
   boolean isCopy(String schema, String table, long transactionId)
       throws SQLException, InterruptedException;
 
-  /** The latest commit time up to which logical decoding messages with this prefix are meant for this slot. Every slot receives every message, so the relay has to filter them. */
+  /**
+   * The latest commit time up to which logical decoding messages with this prefix are meant for
+   * this slot. Every slot receives every message, so the relay has to filter them.
+   */
   double messagesUntilMicros(String prefix) throws SQLException;
 }

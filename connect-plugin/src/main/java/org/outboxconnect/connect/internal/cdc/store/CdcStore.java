@@ -5,8 +5,10 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The CDC relay's access to the database, through one connection to one server. Each {@code Session} of the relay, which lasts from connecting until a failure, has its own instance. It never reconnects, so all that it says is about the same WAL
- * history, and after a failure it is of no further use. Threads may share it.
+ * The CDC relay's access to the database, through one connection to one server. Each {@code
+ * Session} of the relay, which lasts from connecting until a failure, has its own instance. It
+ * never reconnects, so all that it says is about the same WAL history, and after a failure it is of
+ * no further use. Threads may share it.
  */
 public interface CdcStore extends AutoCloseable {
 
@@ -16,17 +18,23 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Runs work whose calls wait at most 100 ms for a lock, because the queries that new events wait for use the same connection.
+   * Runs work whose calls wait at most 100 ms for a lock, because the queries that new events wait
+   * for use the same connection.
    *
    * @return false if a lock has ended the work early. The store is still usable then
    */
   boolean runUnlessLocked(PeriodicWork work) throws SQLException;
 
-  /** Checks server, slot and publication, and registers the relay. It throws if a check finds a problem. */
+  /**
+   * Checks server, slot and publication, and registers the relay. It throws if a check finds a
+   * problem.
+   */
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which returns through the slot. It also records how far Kafka has acknowledged the stream. That progress is recorded as a commit time, and writers store safety copies while this time lies too far in the past.
+   * Writes a heartbeat row, which returns through the slot. It also records how far Kafka has
+   * acknowledged the stream. That progress is recorded as a commit time, and writers store safety
+   * copies while this time lies too far in the past.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
    *     acknowledged every record, or 0
@@ -35,14 +43,19 @@ public interface CdcStore extends AutoCloseable {
 
   /** What may remain to be done with the safety copies that writers have stored for the slot. */
   enum CopiesLeft {
-    /** The slot has lost the events of some copies, so those copies have to become fallback rows. */
+    /**
+     * The slot has lost the events of some copies, so those copies have to become fallback rows.
+     */
     TO_RESTORE,
     /** The slot has advanced past the events of some copies, so those copies can be deleted. */
     TO_DELETE,
     NONE
   }
 
-  /** Restores one batch of the safety copies whose events the slot has lost, and deletes one batch of those that are not needed any more. Returns what remains to be done. */
+  /**
+   * Restores one batch of the safety copies whose events the slot has lost, and deletes one batch
+   * of those that are not needed any more. Returns what remains to be done.
+   */
   CopiesLeft settleCopies(Findings findings) throws SQLException;
 
   SlotStore slot();
@@ -53,7 +66,10 @@ public interface CdcStore extends AutoCloseable {
 
   Probes probes();
 
-  /** Makes a session the only one that may add to the held events of an installation, which is a schema in which the outbox migrations ran. */
+  /**
+   * Makes a session the only one that may add to the held events of an installation, which is a
+   * schema in which the outbox migrations ran.
+   */
   HeldStore takeHeld(String installation, String session) throws SQLException;
 
   /** Makes a session the only reader of spilled changes. Empty if the schema is older than V19. */

@@ -15,7 +15,10 @@ public interface ChangeStream extends AutoCloseable {
    */
   List<SourceRecord> poll() throws SQLException, InterruptedException;
 
-  /** Whether the changes of the last poll were spilled before the database moved to this PostgreSQL cluster. Such changes precede all changes of this cluster, whatever their LSNs are. */
+  /**
+   * Whether the changes of the last poll were spilled before the database moved to this PostgreSQL
+   * cluster. Such changes precede all changes of this cluster, whatever their LSNs are.
+   */
   default boolean isInherited() {
     return false;
   }
@@ -24,7 +27,9 @@ public interface ChangeStream extends AutoCloseable {
   default void verify(Moment moment) throws SQLException {}
 
   /**
-   * Takes the receipt that shows when Kafka has acknowledged the records of the last poll. It covers every change of that poll, except those that are held or dropped. Call it before the next poll.
+   * Takes the receipt that shows when Kafka has acknowledged the records of the last poll. It
+   * covers every change of that poll, except those that are held or dropped. Call it before the
+   * next poll.
    */
   default void sent(Receipt receipt) {}
 

@@ -7,7 +7,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Flag;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
-/** The rows that writers have left in the outboxes, because they could not rely on the slot. Each of these fallback rows has a {@link Flag}, which is its entry in {@code outbox_fallback}. */
+/**
+ * The rows that writers have left in the outboxes, because they could not rely on the slot. Each of
+ * these fallback rows has a {@link Flag}, which is its entry in {@code outbox_fallback}.
+ */
 public interface FallbackStore {
 
   /** The number of rows that fit into the heap even if each payload has 900 kB. */
@@ -23,7 +26,10 @@ public interface FallbackStore {
    */
   record Flags(List<Flag> flags, long completeUntil) {}
 
-  /** Thrown if the slot is inactive on this server. Either the replication stream has ended, or it is connected to a different server. */
+  /**
+   * Thrown if the slot is inactive on this server. Either the replication stream has ended, or it
+   * is connected to a different server.
+   */
   final class InactiveSlotException extends SQLException {
     private static final long serialVersionUID = 1;
 
@@ -36,11 +42,16 @@ public interface FallbackStore {
   Observation observe() throws SQLException;
 
   /**
-   * Returns the first flags. {@code inFlight} is the number of flags whose rows are being sent. Those flags are still in the table, so this method reads that many flags in addition to its usual number.
+   * Returns the first flags. {@code inFlight} is the number of flags whose rows are being sent.
+   * Those flags are still in the table, so this method reads that many flags in addition to its
+   * usual number.
    */
   Flags flags(int inFlight) throws SQLException;
 
-  /** Returns as many flags from the start of the list as have rows that fit into the heap together, but at least one flag. */
+  /**
+   * Returns as many flags from the start of the list as have rows that fit into the heap together,
+   * but at least one flag.
+   */
   default List<Flag> page(Flag.Table table, List<Flag> flags) throws SQLException {
     return flags.subList(0, Math.min(flags.size(), ROWS_OF_ANY_SIZE));
   }

@@ -8,8 +8,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parked and held events that one installation (a schema in which the outbox migrations ran) has for the slot. Each event has a sequence number,
- * and the events of an aggregate are sent in that order. An aggregate is identified by a hash of its type and ID.
+ * The parked and held events that one installation (a schema in which the outbox migrations ran)
+ * has for the slot. Each event has a sequence number, and the events of an aggregate are sent in
+ * that order. An aggregate is identified by a hash of its type and ID.
  */
 public interface HeldStore {
 
@@ -20,7 +21,10 @@ public interface HeldStore {
    */
   record Columns(List<String> names, List<String> types, List<@Nullable String> texts) {
 
-    /** Whether the row is an event. That is false for a malformed logical decoding message, which is stored with only its prefix and content. */
+    /**
+     * Whether the row is an event. That is false for a malformed logical decoding message, which is
+     * stored with only its prefix and content.
+     */
     public boolean isEvent() {
       return names.contains("payload");
     }
@@ -53,7 +57,8 @@ public interface HeldStore {
   /**
    * A stored event.
    *
-   * @param columns null if the event is parked, or if its aggregate has an event on an earlier page of {@link HeldStore#page}
+   * @param columns null if the event is parked, or if its aggregate has an event on an earlier page
+   *     of {@link HeldStore#page}
    */
   record Row(
       long sequence,
@@ -93,7 +98,9 @@ public interface HeldStore {
   List<Failed> failed() throws SQLException;
 
   /**
-   * Returns a parked event with its columns. The result is empty if the event is gone, or if an earlier event of its aggregate is still waiting. It is also empty while the table is locked, which postpones an automatic retry.
+   * Returns a parked event with its columns. The result is empty if the event is gone, or if an
+   * earlier event of its aggregate is still waiting. It is also empty while the table is locked,
+   * which postpones an automatic retry.
    */
   Optional<Row> parked(long sequence) throws SQLException;
 
@@ -104,40 +111,56 @@ public interface HeldStore {
   List<Long> heldAmong(long[] aggregates) throws SQLException;
 
   /**
-   * Identifies an event that an operator has discarded or corrected, so that the relay recognizes the original if the slot delivers it again.
+   * Identifies an event that an operator has discarded or corrected, so that the relay recognizes
+   * the original if the slot delivers it again.
    *
    * @param fallbackOf the event's table if it was a fallback row, and otherwise null. The LSN of
    *     such a row is unknown, so {@code lsn} is only an upper bound
    */
   record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
 
-    /** Whether this discard applies to a change that has the same event ID, and the given LSN and table. The table is null for a logical decoding message. */
+    /**
+     * Whether this discard applies to a change that has the same event ID, and the given LSN and
+     * table. The table is null for a logical decoding message.
+     */
     public boolean covers(long changeLsn, @Nullable String table) {
       return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
     }
   }
 
-  /** Returns the discards of the events with these IDs. The result is empty if the outbox schema is too old to record discards. */
+  /**
+   * Returns the discards of the events with these IDs. The result is empty if the outbox schema is
+   * too old to record discards.
+   */
   List<Discard> discards(List<UUID> ids) throws SQLException;
 
   /**
-   * The sequence numbers in this inclusive range whose events have caused a task to fail, and have since been released for a retry by an operator. The result is empty if the outbox schema is too old to record that.
+   * The sequence numbers in this inclusive range whose events have caused a task to fail, and have
+   * since been released for a retry by an operator. The result is empty if the outbox schema is too
+   * old to record that.
    */
   List<Long> retried(long firstSequence, long lastSequence) throws SQLException;
 
   /**
-   * Returns the operators' changes. The result is empty if their count still equals {@code knownCount}, or while the table is locked. A negative {@code knownCount} means that the caller does not know yet which topics are held. The caller cannot continue without that, so this method then waits for the lock.
+   * Returns the operators' changes. The result is empty if their count still equals {@code
+   * knownCount}, or while the table is locked. A negative {@code knownCount} means that the caller
+   * does not know yet which topics are held. The caller cannot continue without that, so this
+   * method then waits for the lock.
    */
   Optional<OperatorChanges> operatorChanges(long knownCount) throws SQLException;
 
   /**
    * Appends events in one durable transaction, and returns the sequence number of the first. An
-   * event that is already stored moves to the end instead. There are two exceptions, in which that event keeps its sequence number: if the event is a fallback row, or if a fallback row of its aggregate was stored behind it before the relay last reconnected. A discarded
-   * event is not stored again.
+   * event that is already stored moves to the end instead. There are two exceptions, in which that
+   * event keeps its sequence number: if the event is a fallback row, or if a fallback row of its
+   * aggregate was stored behind it before the relay last reconnected. A discarded event is not
+   * stored again.
    */
   long append(List<NewRow> rows) throws SQLException;
 
-  /** The highest sequence number that was ever given out. Only a restore of the database lowers it. */
+  /**
+   * The highest sequence number that was ever given out. Only a restore of the database lowers it.
+   */
   long lastSequence() throws SQLException;
 
   /** The next rows after a sequence number. */
@@ -146,7 +169,8 @@ public interface HeldStore {
   void update(List<Update> updates) throws SQLException;
 
   /**
-   * Parks an event that has caused the task to fail. The second such event of a topic also makes all other events of that topic wait.
+   * Parks an event that has caused the task to fail. The second such event of a topic also makes
+   * all other events of that topic wait.
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 

@@ -5,7 +5,11 @@ import org.apache.kafka.connect.errors.RetriableException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
-/** Checks that the stream still carries the rows of each outbox. The check runs in rounds: each round samples the outboxes, and inserts a probe row into those whose rows may be missing. It has no effect on the order of events. */
+/**
+ * Checks that the stream still carries the rows of each outbox. The check runs in rounds: each
+ * round samples the outboxes, and inserts a probe row into those whose rows may be missing. It has
+ * no effect on the order of events.
+ */
 public interface Probes {
 
   /**
@@ -20,9 +24,11 @@ public interface Probes {
   void noteHeartbeat(Position position);
 
   /**
-   * Ends the round once the stream has delivered a heartbeat that was written after the round's samples.
+   * Ends the round once the stream has delivered a heartbeat that was written after the round's
+   * samples.
    *
-   * @throws RetriableException if a probe has not arrived through the slot. The caller must then confirm no further position to the slot.
+   * @throws RetriableException if a probe has not arrived through the slot. The caller must then
+   *     confirm no further position to the slot.
    */
   void endRoundIfDue(long startLsn) throws SQLException;
 }

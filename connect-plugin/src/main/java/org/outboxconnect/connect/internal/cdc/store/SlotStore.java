@@ -7,7 +7,10 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 /** The replication slot, its standbys, and what the database records about it. */
 public interface SlotStore {
 
-  /** Returns the slot's confirmed LSN. It throws while the slot is in use, because that LSN can then still change. */
+  /**
+   * Returns the slot's confirmed LSN. It throws while the slot is in use, because that LSN can then
+   * still change.
+   */
   long idlePosition() throws SQLException;
 
   /**
@@ -17,7 +20,10 @@ public interface SlotStore {
   boolean contains(Position position) throws SQLException;
 
   /**
-   * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a slot is to drop it after its undelivered events have been moved to tables. If this returns true, the database has the position's commit, even if the database has since moved to a server with another WAL.
+   * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a
+   * slot is to drop it after its undelivered events have been moved to tables. If this returns
+   * true, the database has the position's commit, even if the database has since moved to a server
+   * with another WAL.
    */
   boolean precedesRetirement(Position position) throws SQLException;
 
@@ -40,7 +46,10 @@ public interface SlotStore {
   /** Returns the LSN up to which the WAL is flushed. All that has been committed is before it. */
   long flushedLsn() throws SQLException;
 
-  /** Returns a standby that could take the slot over after a failover, but has not received the WAL up to an LSN. The result is empty if there is no such standby. */
+  /**
+   * Returns a standby that could take the slot over after a failover, but has not received the WAL
+   * up to an LSN. The result is empty if there is no such standby.
+   */
   Optional<String> standbyBehind(String installation, long lsn) throws SQLException;
 
   /** Waits a few seconds, and returns whether the standbys have all that is committed. */

@@ -12,8 +12,10 @@ public interface SpillStore {
   /**
    * What a {@code Session} of the relay, which is one connection to the slot, finds when it begins.
    *
-   * @param isOffsetStale whether spilled changes were waiting when a session began with the offset that is still stored, so that this offset may not cover them
-   * @param inheritedUntil the changes up to this number were spilled on another PostgreSQL cluster, before the database moved to this cluster
+   * @param isOffsetStale whether spilled changes were waiting when a session began with the offset
+   *     that is still stored, so that this offset may not cover them
+   * @param inheritedUntil the changes up to this number were spilled on another PostgreSQL cluster,
+   *     before the database moved to this cluster
    * @param lastSpilled the end of the last spilled transaction
    */
   record State(
@@ -22,10 +24,12 @@ public interface SpillStore {
   /**
    * A spilled message of pgoutput.
    *
-   * @param relation pgoutput's message that describes the row's table; null for a logical decoding message
+   * @param relation pgoutput's message that describes the row's table; null for a logical decoding
+   *     message
    * @param change pgoutput's message with the change itself; null for a heartbeat
    */
-  @SuppressWarnings("ArrayRecordComponent") // The arrays do no harm, because rows are never compared.
+  @SuppressWarnings(
+      "ArrayRecordComponent") // The arrays do no harm, because rows are never compared.
   record Row(
       long sequence,
       long lsn,
@@ -36,7 +40,8 @@ public interface SpillStore {
   /**
    * The result of a deletion.
    *
-   * @param until the last deleted sequence number; it is less than requested if the requested range ends in the middle of a group of changes that share one LSN
+   * @param until the last deleted sequence number; it is less than requested if the requested range
+   *     ends in the middle of a group of changes that share one LSN
    */
   record Deleted(long until, long events) {}
 

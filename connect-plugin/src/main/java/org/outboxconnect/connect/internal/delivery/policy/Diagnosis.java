@@ -15,7 +15,8 @@ public record Diagnosis(String cause, Kind kind) {
   /** How the copy has behaved. */
   public enum Kind {
     /**
-     * The copy passes the event, or cannot be created. Trying the event on the copy again therefore cannot show when the fault ends.
+     * The copy passes the event, or cannot be created. Trying the event on the copy again therefore
+     * cannot show when the fault ends.
      */
     NOT_REPEATED,
     /** The copy fails too. */

@@ -8,11 +8,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What the earlier tasks of a connector have found. Whenever a task requests a restart, for whatever reason, it passes the whole history on to its <i>successor</i>, the task that replaces it.
+ * What the earlier tasks of a connector have found. Whenever a task requests a restart, for
+ * whatever reason, it passes the whole history on to its <i>successor</i>, the task that replaces
+ * it.
  *
  * @param windows the maximum number of bytes that may be sent but not yet acknowledged, by topic
  * @param topics the latest fault of each topic that has had one
- * @param diagnosed the ID hashes of the undelivered events that were tried on a copy of the SMTs for a {@link Diagnosis}, the latest first
+ * @param diagnosed the ID hashes of the undelivered events that were tried on a copy of the SMTs
+ *     for a {@link Diagnosis}, the latest first
  * @param failures how many tasks in a row have failed without delivering or parking an event
  */
 public record History(
@@ -43,13 +46,14 @@ public record History(
     /** Kafka was reachable and did not acknowledge a record, although it reported no fault. */
     STALLED,
     /**
-     * The producer was denied access to the topic, or a partition was unavailable. The successor holds the affected events
-     * while that lasts.
+     * The producer was denied access to the topic, or a partition was unavailable. The successor
+     * holds the affected events while that lasts.
      */
     UNWRITABLE,
     /**
-     * A partition was unavailable, and Kafka did not acknowledge a record that was predicted to go to a different, healthy partition. The prediction was therefore wrong. The
-     * successor holds the whole topic while any partition is unavailable.
+     * A partition was unavailable, and Kafka did not acknowledge a record that was predicted to go
+     * to a different, healthy partition. The prediction was therefore wrong. The successor holds
+     * the whole topic while any partition is unavailable.
      */
     MISPREDICTED,
     /** Nothing has created the topic. The successor holds its events while it is missing. */
@@ -57,7 +61,8 @@ public record History(
     /** Nothing has created the topic, and its events cannot be held. The successor fails. */
     BLOCKING,
     /**
-     * The topic has refused one of several records in flight. The successor sends that topic's records one at a time, to find the refused record.
+     * The topic has refused one of several records in flight. The successor sends that topic's
+     * records one at a time, to find the refused record.
      */
     REFUSING
   }
@@ -65,11 +70,16 @@ public record History(
   /**
    * A topic's fault.
    *
-   * @param fewestInSync the number of in-sync replicas that a stall (a record that Kafka did not acknowledge) has shown to be too few, as reported by {@code TopicFacts.Partitions} at that time; 0 if no stall has shown that
+   * @param fewestInSync the number of in-sync replicas that a stall (a record that Kafka did not
+   *     acknowledge) has shown to be too few, as reported by {@code TopicFacts.Partitions} at that
+   *     time; 0 if no stall has shown that
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 
-    /** How long a stall counts as evidence of the topic's {@code min.insync.replicas}. The evidence expires, because an operator may lower that setting. */
+    /**
+     * How long a stall counts as evidence of the topic's {@code min.insync.replicas}. The evidence
+     * expires, because an operator may lower that setting.
+     */
     private static final long STALL_EVIDENCE_MILLIS = 300_000;
 
     /** Whether the note still shows that {@link #fewestInSync} replicas are too few. */

@@ -14,7 +14,10 @@ public sealed interface Observation {
   /** See {@link #NOTHING}. */
   record Nothing() implements Observation {}
 
-  /** The task has been healthy for this many seconds, with no record stuck, but the producer's metrics are missing. */
+  /**
+   * The task has been healthy for this many seconds, with no record stuck, but the producer's
+   * metrics are missing.
+   */
   record MetricsMissing(long seconds) implements Observation {}
 
   /**
@@ -46,7 +49,9 @@ public sealed interface Observation {
   /**
    * A topic of a {@link Stall}.
    *
-   * @param fewestInSync the lowest number of in-sync replicas among the partitions that lack a replica, if the topic's settings do not show whether that number is enough; 0 if there is no such partition
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that lack a
+   *     replica, if the topic's settings do not show whether that number is enough; 0 if there is
+   *     no such partition
    * @param hasExisted whether this task has seen the topic exist
    * @param hasLostPartitions whether this task has seen it with more partitions
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
@@ -68,13 +73,17 @@ public sealed interface Observation {
    */
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
-  /** Connect is about to send an event of the polling relay that is one of the {@link Suspects}, the events at which earlier tasks have failed. */
+  /**
+   * Connect is about to send an event of the polling relay that is one of the {@link Suspects}, the
+   * events at which earlier tasks have failed.
+   */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
 
   /**
    * Connect has skipped an event of the polling relay after an exception.
    *
-   * @param inARow how many events of the same topic Connect has skipped since an event of that topic was last delivered, or since the topic was last held
+   * @param inARow how many events of the same topic Connect has skipped since an event of that
+   *     topic was last delivered, or since the topic was last held
    * @param othersPass whether an event was delivered since the previous skip
    */
   record Skipped(Diagnosis diagnosis, int inARow, boolean othersPass) implements Observation {}
@@ -94,21 +103,32 @@ public sealed interface Observation {
   /** An SMT has dropped an event that had earlier been tried on a copy of the SMTs. */
   record DroppedAfterProbe(Event event) implements Observation {}
 
-  /** The task has failed because Kafka has refused a record for a property of that record, such as its size. */
+  /**
+   * The task has failed because Kafka has refused a record for a property of that record, such as
+   * its size.
+   */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 
   /**
-   * The task has failed because a topic does not exist, or because the producer may not write to it.
+   * The task has failed because a topic does not exist, or because the producer may not write to
+   * it.
    *
-   * @param isRecognizable false if an SMT may have chosen the topic, so that the restarted task cannot tell which events go to it
+   * @param isRecognizable false if an SMT may have chosen the topic, so that the restarted task
+   *     cannot tell which events go to it
    */
   record TopicRefused(String topic, Access access, boolean hasExisted, boolean isRecognizable)
       implements Observation {}
 
-  /** The task has failed because of an error of Kafka that is neither a {@link RecordRefused} nor a {@link TopicRefused}. */
+  /**
+   * The task has failed because of an error of Kafka that is neither a {@link RecordRefused} nor a
+   * {@link TopicRefused}.
+   */
   record Outage() implements Observation {}
 
-  /** What has passed through this task's SMTs and converters so far. An event is the best evidence that they work, and a heartbeat is weaker evidence. */
+  /**
+   * What has passed through this task's SMTs and converters so far. An event is the best evidence
+   * that they work, and a heartbeat is weaker evidence.
+   */
   enum Passed {
     NOTHING,
     HEARTBEAT,
@@ -121,7 +141,10 @@ public sealed interface Observation {
     REPEATED,
     /** The relay retries the event automatically. */
     TEMPORARY,
-    /** Only an operator retries the event, because the outbox schema is too old for automatic retries. */
+    /**
+     * Only an operator retries the event, because the outbox schema is too old for automatic
+     * retries.
+     */
     FINAL
   }
 }

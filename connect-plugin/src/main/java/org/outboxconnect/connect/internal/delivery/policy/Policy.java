@@ -22,7 +22,11 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * The one place that decides whether a task retries, holds a topic, parks an event or restarts. <p>A task's <i>successor</i> is the task that replaces it after a restart. A <i>suspect</i> is an event at which an earlier task has failed; see {@link Suspects}. A <i>probe</i> tries an event on a copy of the SMTs and converters.
+ * The one place that decides whether a task retries, holds a topic, parks an event or restarts.
+ *
+ * <p>A task's <i>successor</i> is the task that replaces it after a restart. A <i>suspect</i> is an
+ * event at which an earlier task has failed; see {@link Suspects}. A <i>probe</i> tries an event on
+ * a copy of the SMTs and converters.
  *
  * @param holdsTopics whether the task can ask Kafka about a topic, and hold its events
  * @param heartbeatTopic the topic of the heartbeats, which cannot be held; null if the relay sends
@@ -40,14 +44,18 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   private static final int OUTAGE_BACKOFF_SECONDS = 5;
 
   /**
-   * A task that starts within this time after a restart request counts as the result of that request. A restart takes up to 10 seconds, so a task that starts later must have been restarted by an operator.
+   * A task that starts within this time after a restart request counts as the result of that
+   * request. A restart takes up to 10 seconds, so a task that starts later must have been restarted
+   * by an operator.
    */
   private static final long RESTART_MILLIS = 20_000;
 
   private static final int HEALTHY_SECONDS = 10;
 
   /**
-   * The most events of a topic that Connect may skip in a row, after an exception in an SMT or a converter, before the topic is held. Without this limit, they could reach the maximum number of unsendable events at which the polling relay stops reading new events.
+   * The most events of a topic that Connect may skip in a row, after an exception in an SMT or a
+   * converter, before the topic is held. Without this limit, they could reach the maximum number of
+   * unsendable events at which the polling relay stops reading new events.
    */
   private static final int MAX_SKIPPED_IN_A_ROW = 100;
 
@@ -93,7 +101,8 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Returns the missing topics for which a new task has to fail. The previous task could not fail for them, because its thread was blocked in a send.
+   * Returns the missing topics for which a new task has to fail. The previous task could not fail
+   * for them, because its thread was blocked in a send.
    */
   public List<String> blockingTopics(History history, long nowMillis) {
     List<String> topics =
@@ -104,7 +113,10 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
     return topics;
   }
 
-  /** Whether this event is a suspect that should let another event go first. Until some event has been delivered, a new failure would not show whether the suspect itself is at fault. */
+  /**
+   * Whether this event is a suspect that should let another event go first. Until some event has
+   * been delivered, a new failure would not show whether the suspect itself is at fault.
+   */
   public static boolean isPremature(Suspects.Event event, History history, Passed passed) {
     return passed != Passed.EVENT && history.suspects().contains(event);
   }
@@ -115,7 +127,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
 
   /**
    * Restarts a healthy task whose producer has lost its metrics. Connect starts a task while its
-   * stuck predecessor is still closing. Closing the old producer then unregisters the new producer's MBeans, which have the same names. Another restart brings them back, because a task that is not stuck stops in time.
+   * stuck predecessor is still closing. Closing the old producer then unregisters the new
+   * producer's MBeans, which have the same names. Another restart brings them back, because a task
+   * that is not stuck stops in time.
    */
   private static Verdict withoutMetrics(MetricsMissing missing, History history) {
     return history.origin() == Origin.FAULT && missing.seconds() >= HEALTHY_SECONDS
@@ -127,7 +141,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Delays a suspect shortly after the task's start. Something else should be delivered first, to show that the SMTs and converters work. The polling relay has no heartbeats that could show this, so it gives other events some time to go first.
+   * Delays a suspect shortly after the task's start. Something else should be delivered first, to
+   * show that the SMTs and converters work. The polling relay has no heartbeats that could show
+   * this, so it gives other events some time to go first.
    */
   private static Verdict beforeSuspect(SuspectIsNext next, History history) {
     if (next.taskSeconds() < SUSPECT_TOPIC_SECONDS
@@ -151,9 +167,9 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Parks or retries an event that has caused the task to fail. For a retry, the successor lets other
-   * events go first, and then sends the suspect alone. As long as no other record is delivered either, the failure counts as
-   * an outage, and the restarts back off.
+   * Parks or retries an event that has caused the task to fail. For a retry, the successor lets
+   * other events go first, and then sends the suspect alone. As long as no other record is
+   * delivered either, the failure counts as an outage, and the restarts back off.
    */
   private static Verdict afterFailure(FailedAtEvent failed, History history) {
     Suspects suspects = history.suspects();
@@ -176,14 +192,19 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
   }
 
   /**
-   * Whether parking is harmless because the relay would retry the parked event automatically. Even if the cause is an outage rather than the event, the relay's probes then detect when that outage ends, however long it lasts.
+   * Whether parking is harmless because the relay would retry the parked event automatically. Even
+   * if the cause is an outage rather than the event, the relay's probes then detect when that
+   * outage ends, however long it lasts.
    */
   private static boolean isParkingHarmless(FailedAtEvent failed) {
     return failed.parking() == Parking.REPEATED
         || (failed.parking() == Parking.TEMPORARY && failed.diagnosis().canBeProbed());
   }
 
-  /** Whether the event is at fault: it has failed twice, although another event or a heartbeat has been delivered. */
+  /**
+   * Whether the event is at fault: it has failed twice, although another event or a heartbeat has
+   * been delivered.
+   */
   private static boolean isAtFault(FailedAtEvent failed, Suspects suspects) {
     return suspects.contains(failed.event())
         && switch (failed.passed()) {
@@ -221,7 +242,11 @@ public record Policy(boolean holdsTopics, @Nullable String heartbeatTopic) {
               : "The task has failed, because its producer may not write to topic [%s]. Grant it Write and Describe."
                   .formatted(topic));
     } else if (isMissing && refused.hasExisted()) {
-      return afterBackoff(Action.RETRY, history, ""); // The topic was deleted. Connect creates a topic only once per task, so a new task can create it again.
+      return afterBackoff(
+          Action.RETRY,
+          history,
+          ""); // The topic was deleted. Connect creates a topic only once per task, so a new task
+      // can create it again.
     }
     Note note = new Note(isMissing ? Fault.MISSING : Fault.UNWRITABLE, nowMillis, 0);
     return afterBackoff(Action.HOLD_TOPIC, history.withNote(List.of(topic), note), "");

@@ -18,10 +18,12 @@ import org.outboxconnect.connect.internal.delivery.policy.Verdict.Action;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
- * The part of the {@link Policy} for a <i>stall</i>: a record that stays in the producer because Kafka does not acknowledge it. The producer retries
- * forever, and only a restart takes a record away from it. The task restarts only if its successor, the task that replaces it, can do better: hold the partition, create the topic again, choose a partition that exists, or
- * send smaller batches. If a restart would not help, the record waits in the producer, and the events of the other
- * partitions pass it.
+ * The part of the {@link Policy} for a <i>stall</i>: a record that stays in the producer because
+ * Kafka does not acknowledge it. The producer retries forever, and only a restart takes a record
+ * away from it. The task restarts only if its successor, the task that replaces it, can do better:
+ * hold the partition, create the topic again, choose a partition that exists, or send smaller
+ * batches. If a restart would not help, the record waits in the producer, and the events of the
+ * other partitions pass it.
  */
 record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
@@ -31,7 +33,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   /** How long a stall must last before a second restart, if the first did not end it. */
   private static final int REPEAT_SECONDS = 300;
 
-  /** A stall that begins this soon after a restart counts as a continuation of the stall that caused the restart. */
+  /**
+   * A stall that begins this soon after a restart counts as a continuation of the stall that caused
+   * the restart.
+   */
   private static final long SAME_STALL_MILLIS = 60_000;
 
   /**
@@ -44,7 +49,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   private static final int MANY_SPLITS = 100;
   private static final int MAX_NAMED_TOPICS = 5;
 
-  /** The largest window that a topic gets, which is Kafka's default batch size. A window limits the topic's bytes in flight. */
+  /**
+   * The largest window that a topic gets, which is Kafka's default batch size. A window limits the
+   * topic's bytes in flight.
+   */
   private static final long FIRST_WINDOW = 16_384;
 
   private static final long SMALLEST_WINDOW = 1_024;
@@ -87,7 +95,9 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * Whether a successor could hold the topic's events. That requires a record in flight that is expected to go to this topic. If there is none, an SMT may have chosen the topic, and the successor could not tell which events to hold.
+   * Whether a successor could hold the topic's events. That requires a record in flight that is
+   * expected to go to this topic. If there is none, an SMT may have chosen the topic, and the
+   * successor could not tell which events to hold.
    */
   private boolean canHold(String topic) {
     return policy.canHold(topic) && stall.topics().containsKey(topic);
@@ -98,7 +108,9 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
   }
 
   /**
-   * The topics in flight that meet a condition, and that a successor could hold. The result is empty for a transactional producer. Its successor could not even start, because Kafka would first have to write the end of the open transaction to the same unavailable partition.
+   * The topics in flight that meet a condition, and that a successor could hold. The result is
+   * empty for a transactional producer. Its successor could not even start, because Kafka would
+   * first have to write the end of the open transaction to the same unavailable partition.
    */
   private List<String> holdableTopics(Predicate<TopicInFlight> condition) {
     return stall.producer().isTransactional()
@@ -126,7 +138,10 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     return note != null && note.provesTooFew(nowMillis) ? note.fewestInSync() : 0;
   }
 
-  /** Adds a note about a topic's fault to the history. If the task has ever predicted wrongly to which of the topic's partitions a record goes, the topic keeps the fault {@code MISPREDICTED}. */
+  /**
+   * Adds a note about a topic's fault to the history. If the task has ever predicted wrongly to
+   * which of the topic's partitions a record goes, the topic keeps the fault {@code MISPREDICTED}.
+   */
   private History noting(History before, String topic, Fault fault, int fewestInSync) {
     Note last = history.topics().get(topic);
     Fault lasting = last != null && last.fault() == Fault.MISPREDICTED ? last.fault() : fault;
@@ -150,7 +165,8 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
   /**
    * Restarts the task for a missing topic. If the topic has existed, the successor retries, because
-   * Connect creates a topic only once per task. If the topic has never been seen to exist, the successor holds its events.
+   * Connect creates a topic only once per task. If the topic has never been seen to exist, the
+   * successor holds its events.
    */
   private Verdict whileMissing(String topic) {
     String stalled =
@@ -198,7 +214,8 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
     if (!Double.isNaN(splits)) {
       return splits > 0 && !mayRefuseBatch().isEmpty();
     }
-    // Without the producer's metrics, the task cannot see whether the producer keeps splitting batches. The only way to rule that out is to try a smaller window.
+    // Without the producer's metrics, the task cannot see whether the producer keeps splitting
+    // batches. The only way to rule that out is to try a smaller window.
     return mayRefuseBatch().contains(topic)
         && stall.awaitedTopic() == null
         && !isRepeat()
@@ -255,7 +272,11 @@ record StallRules(Policy policy, Stall stall, History history, long nowMillis) {
 
   /**
    * Restarts the task with smaller windows, which limit the producer's batches. Before Kafka 4.2,
-   * the producer splits a batch that is too large into a batch of the same size, and so repeats the split forever. The affected topic is hard to identify: the producer's metrics do not name it, and under exactly-once, healthy topics have records in flight too. Every topic that may refuse a batch is therefore a candidate. The window shrinks for the candidate with the most bytes in flight, and for every candidate that has more than the largest window in flight.
+   * the producer splits a batch that is too large into a batch of the same size, and so repeats the
+   * split forever. The affected topic is hard to identify: the producer's metrics do not name it,
+   * and under exactly-once, healthy topics have records in flight too. Every topic that may refuse
+   * a batch is therefore a candidate. The window shrinks for the candidate with the most bytes in
+   * flight, and for every candidate that has more than the largest window in flight.
    */
   private Verdict restartWithSmallerBatches() {
     Map<String, Long> sent = new TreeMap<>();

@@ -5,10 +5,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The <i>suspects</i>: the events at which earlier tasks have failed in an SMT, a converter or the producer. A second such event of the same topic makes the whole topic a suspect, so the number of restarts does not depend on the number
- * of events.
+ * The <i>suspects</i>: the events at which earlier tasks have failed in an SMT, a converter or the
+ * producer. A second such event of the same topic makes the whole topic a suspect, so the number of
+ * restarts does not depend on the number of events.
  *
- * @param byTopic maps the hash of a topic to the hash of its suspect's ID, or to {@code all} if the whole topic is a suspect
+ * @param byTopic maps the hash of a topic to the hash of its suspect's ID, or to {@code all} if the
+ *     whole topic is a suspect
  */
 public record Suspects(Map<String, String> byTopic) {
 
@@ -23,7 +25,9 @@ public record Suspects(Map<String, String> byTopic) {
       return Integer.toHexString(topic.hashCode());
     }
 
-    /** Returns the hash of the event's ID, which the {@link History} keeps instead of the ID itself. */
+    /**
+     * Returns the hash of the event's ID, which the {@link History} keeps instead of the ID itself.
+     */
     public String idHash() {
       return Integer.toHexString(id.hashCode());
     }
@@ -56,7 +60,8 @@ public record Suspects(Map<String, String> byTopic) {
 
   /**
    * Makes this event the only suspect of its topic, and clears every topic that is suspected as a
-   * whole. That lets the other events of those topics be tried. If they all stayed suspects, no event could ever pass.
+   * whole. That lets the other events of those topics be tried. If they all stayed suspects, no
+   * event could ever pass.
    */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);

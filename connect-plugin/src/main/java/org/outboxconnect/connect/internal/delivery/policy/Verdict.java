@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The policy's decision about an {@link Observation}.
  *
- * @param restart the restart to request; null if the task keeps running, or has failed and is not to be restarted
+ * @param restart the restart to request; null if the task keeps running, or has failed and is not
+ *     to be restarted
  * @param explanation the text for operators, without the event's content; may be empty
  */
 public record Verdict(Action action, @Nullable Restart restart, String explanation) {
@@ -15,7 +16,10 @@ public record Verdict(Action action, @Nullable Restart restart, String explanati
   /** What happens to the event that the observation is about. */
   public enum Action {
     NONE,
-    /** The event is sent again, without a limit on the attempts, because nothing shows that it is at fault. */
+    /**
+     * The event is sent again, without a limit on the attempts, because nothing shows that it is at
+     * fault.
+     */
     RETRY,
     /** The event is sent again, and parked after its last attempt. */
     RETRY_AND_COUNT,

@@ -22,7 +22,10 @@ public record FailureSettings(
     boolean logsMessages,
     SafeListener<Consumer<DeadLetterNotice>> deadLetters) {
 
-  /** Returns the failure in the form that may be logged. Unless {@code logsMessages} is set, the exceptions' messages are removed, because they may quote a payload. */
+  /**
+   * Returns the failure in the form that may be logged. Unless {@code logsMessages} is set, the
+   * exceptions' messages are removed, because they may quote a payload.
+   */
   public Throwable loggable(Throwable failure) {
     return logsMessages ? failure : new Redacted(failure, Failures::describe);
   }

@@ -10,12 +10,15 @@ import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
- * The application's Kafka settings, with safe defaults. Settings that would break a guarantee are rejected.
+ * The application's Kafka settings, with safe defaults. Settings that would break a guarantee are
+ * rejected.
  */
 public final class KafkaSettings {
 
   private static final int DEFAULT_MAX_POLL_INTERVAL_MS = 300_000;
-  private static final int MAX_REQUEST_BYTES = 32 << 20; // This is deliberately high, so that the brokers' limit decides how large a dead letter may be.
+  private static final int MAX_REQUEST_BYTES =
+      32 << 20; // This is deliberately high, so that the brokers' limit decides how large a dead
+  // letter may be.
   private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(30);
 
   /** Keys that a consumer without a group ignores or rejects. */
@@ -91,9 +94,11 @@ public final class KafkaSettings {
     Map<String, Object> consumer = new HashMap<>();
     // A group that is new, or whose offsets expired, must not skip records.
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
-    // A relay may write in Kafka transactions, and the records of an aborted transaction must not be applied.
+    // A relay may write in Kafka transactions, and the records of an aborted transaction must not
+    // be applied.
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
-    // Do not create topics. The broker would create a missing topic with its default partition count, and adding
+    // Do not create topics. The broker would create a missing topic with its default partition
+    // count, and adding
     // partitions later moves keys to other partitions.
     consumer.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
     consumer.putAll(given);
@@ -118,7 +123,8 @@ public final class KafkaSettings {
   public Map<String, Object> producer() {
     Map<String, Object> producer = new HashMap<>();
     producer.put(ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_REQUEST_BYTES);
-    // Compress dead letters. Brokers limit a batch's compressed size, so the original record may have fit into its topic only because it was compressed.
+    // Compress dead letters. Brokers limit a batch's compressed size, so the original record may
+    // have fit into its topic only because it was compressed.
     producer.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, "gzip");
     given.forEach(
         (key, value) -> {

@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.RecordPosition;
 
-/** A polled Kafka record, together with the {@link InboxMessage} that was decoded from it, or with the reason why it could not be decoded. */
+/**
+ * A polled Kafka record, together with the {@link InboxMessage} that was decoded from it, or with
+ * the reason why it could not be decoded.
+ */
 public sealed interface Received {
 
   /** The record as it was polled. */
@@ -30,7 +33,10 @@ public sealed interface Received {
   }
 
   /**
-   * Returns a second ID under which the record can have a row in {@code inbox_parked}, if it was dead-lettered with other settings or by an earlier release. This is usually the ID that the record has with the default settings. Null matches a row without an ID, which earlier releases wrote for a record whose key or value is not text.
+   * Returns a second ID under which the record can have a row in {@code inbox_parked}, if it was
+   * dead-lettered with other settings or by an earlier release. This is usually the ID that the
+   * record has with the default settings. Null matches a row without an ID, which earlier releases
+   * wrote for a record whose key or value is not text.
    */
   default @Nullable UUID formerMessageId() {
     return null;
@@ -39,8 +45,11 @@ public sealed interface Received {
   /**
    * A record that a handler can process.
    *
-   * @param inboxId the ID that the inbox records. It is the message's identity, except for a replay, which is a past event that an operator has had published again. A replay that is addressed to this consumer gets a derived ID, so that the event is applied once more
-   * @param truncatedId the identity that earlier releases gave the record, if they dropped digits when they parsed its ID as a UUID; null for all other records
+   * @param inboxId the ID that the inbox records. It is the message's identity, except for a
+   *     replay, which is a past event that an operator has had published again. A replay that is
+   *     addressed to this consumer gets a derived ID, so that the event is applied once more
+   * @param truncatedId the identity that earlier releases gave the record, if they dropped digits
+   *     when they parsed its ID as a UUID; null for all other records
    */
   record WithMessage(
       ConsumerRecord<byte[], byte[]> raw,

@@ -37,7 +37,9 @@ public final class RecordReader {
           "if a producer such as Kafka Streams copies headers, set idFunction(…), or in Spring Boot declare an IdFunction bean");
 
   /**
-   * Creates a reader. {@code idSources} maps a topic to a source name, which is combined with an ID that is not a UUID to derive a UUID. The reader asks the inbox whether a record is a replay, that is, a past event that was published again for this consumer to apply once more.
+   * Creates a reader. {@code idSources} maps a topic to a source name, which is combined with an ID
+   * that is not a UUID to derive a UUID. The reader asks the inbox whether a record is a replay,
+   * that is, a past event that was published again for this consumer to apply once more.
    */
   public RecordReader(
       Map<String, String> idSources, IdentifyBy identifyBy, IdFunction idFunction, Inbox inbox) {
@@ -87,7 +89,10 @@ public final class RecordReader {
         raw, message, inboxId, inboxId.equals(usual) && wasUnreadable ? null : usual, null);
   }
 
-  /** Returns the identity that earlier releases gave the record, if they dropped digits when they parsed its ID as a UUID. See {@link RecordIds#truncatedUuid}. */
+  /**
+   * Returns the identity that earlier releases gave the record, if they dropped digits when they
+   * parsed its ID as a UUID. See {@link RecordIds#truncatedUuid}.
+   */
   private @Nullable UUID truncatedIdentity(
       ConsumerRecord<byte[], byte[]> raw, @Nullable UUID eventId, @Nullable String chosen) {
     if (chosen == null && identifyBy == IdentifyBy.TOPIC_EVENT_ID_OR_POSITION) {
@@ -101,7 +106,8 @@ public final class RecordReader {
     try {
       formerlyChosen = idFunction.idOf(messageOf(raw, truncated));
     } catch (RuntimeException e) {
-      return null; // The ID function would have thrown in an earlier release too, so that release has not applied the record.
+      return null; // The ID function would have thrown in an earlier release too, so that release
+      // has not applied the record.
     }
     return formerlyChosen == null || formerlyChosen.equals(chosen)
         ? null
@@ -144,7 +150,9 @@ public final class RecordReader {
     }
     UUID id = RecordIds.uuid(header);
     String source = idSources.get(record.topic());
-    // If the header is not a UUID, derive a UUID from it and the topic's source name. This takes precedence over the header eventId, so that an event has the same UUID whichever relay sent it.
+    // If the header is not a UUID, derive a UUID from it and the topic's source name. This takes
+    // precedence over the header eventId, so that an event has the same UUID whichever relay sent
+    // it.
     if (id == null && source != null && header.value().length > 0) {
       return MessageIds.of(source, new String(header.value(), UTF_8));
     }
@@ -152,7 +160,10 @@ public final class RecordReader {
   }
 
   /**
-   * Chooses which of the headers {@code id} and {@code eventId} holds the event's ID. If they differ, their order decides. A relay adds its {@code id} after {@code eventId}. In a record from {@code OutboxProducer}, an {@code id} header belongs to the application, and comes before {@code eventId}.
+   * Chooses which of the headers {@code id} and {@code eventId} holds the event's ID. If they
+   * differ, their order decides. A relay adds its {@code id} after {@code eventId}. In a record
+   * from {@code OutboxProducer}, an {@code id} header belongs to the application, and comes before
+   * {@code eventId}.
    */
   private static @Nullable Header idHeader(Headers headers) {
     Header id = headers.lastHeader(HeaderNames.ID);

@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The unsuccessful attempts on one record, as stored in {@code inbox_attempt}.
  *
- * @param lastError how the last attempt failed; null if there was no attempt, or if the process crashed during it
+ * @param lastError how the last attempt failed; null if there was no attempt, or if the process
+ *     crashed during it
  */
 public record RetryState(int attempts, @Nullable String lastError) {
   /** The state of a record without a row. */

@@ -4,7 +4,10 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A flag with which one thread asks another to stop. A request also wakes a thread that sleeps in {@link #pause} or {@link #await}. Thread-safe. */
+/**
+ * A flag with which one thread asks another to stop. A request also wakes a thread that sleeps in
+ * {@link #pause} or {@link #await}. Thread-safe.
+ */
 public final class Stop {
 
   private volatile CountDownLatch requested = new CountDownLatch(1);

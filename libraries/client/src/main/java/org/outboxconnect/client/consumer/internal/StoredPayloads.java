@@ -13,7 +13,8 @@ import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.contract.internal.Hex;
 
 /**
- * Fetches payloads that the writer has put in a {@link PayloadStore}, such as S3. The record of such an event contains only a reference, which this class replaces with the payload.
+ * Fetches payloads that the writer has put in a {@link PayloadStore}, such as S3. The record of
+ * such an event contains only a reference, which this class replaces with the payload.
  *
  * @param maxBytes the limit of one payload, and of all that one transaction fetches
  */
@@ -115,7 +116,9 @@ public record StoredPayloads(@Nullable PayloadStore store, int maxBytes) {
     private static final long serialVersionUID = 1L;
 
     /**
-     * What the store threw. It is kept in this field instead of being set as the exception's cause, so that an SQL error of the payload store is not mistaken for an error of the inbox's database.
+     * What the store threw. It is kept in this field instead of being set as the exception's cause,
+     * so that an SQL error of the payload store is not mistaken for an error of the inbox's
+     * database.
      */
     private final Exception failure;
 

@@ -1,6 +1,9 @@
 package org.outboxconnect.client.internal.event;
 
-/** The reason why an event is rejected. It is thrown by checks that see only one event, and so do not know its index in the list of events that is being written. */
+/**
+ * The reason why an event is rejected. It is thrown by checks that see only one event, and so do
+ * not know its index in the list of events that is being written.
+ */
 public final class EventFault extends Exception {
 
   private static final long serialVersionUID = 1L;

@@ -62,7 +62,9 @@ public sealed interface EventPayload {
    *
    * @param topic the topic that a serializer was given; null if there was no serializer
    */
-  @SuppressWarnings("ArrayRecordComponent") // An array component is safe here, because instances are never compared or exposed to applications.
+  @SuppressWarnings(
+      "ArrayRecordComponent") // An array component is safe here, because instances are never
+  // compared or exposed to applications.
   record Binary(byte[] bytes, @Nullable String topic) implements EventPayload {
     @Override
     public PayloadFormat format() {

@@ -47,7 +47,10 @@ public record HeadersJson(String json, int members) {
     appendString(json, value);
   }
 
-  /** Appends a JSON string, escaped exactly as PostgreSQL does it, so that its length equals that in PostgreSQL's jsonb text output. */
+  /**
+   * Appends a JSON string, escaped exactly as PostgreSQL does it, so that its length equals that in
+   * PostgreSQL's jsonb text output.
+   */
   public static void appendString(StringBuilder json, String text) {
     json.append('"');
     for (int i = 0; i < text.length(); i++) {

@@ -15,7 +15,8 @@ public final class Uuid7 {
 
   private static final int COUNTER_BITS = 12;
   private static final long COUNTER_MASK = (1L << COUNTER_BITS) - 1;
-  // In each new millisecond, the counter starts at a random value whose top bit is zero. So at least 2048 IDs fit before the counter carries into the milliseconds.
+  // In each new millisecond, the counter starts at a random value whose top bit is zero. So at
+  // least 2048 IDs fit before the counter carries into the milliseconds.
   private static final long FRESH_COUNTER_MASK = COUNTER_MASK >> 1;
   private static final long RANDOM_MASK = (1L << 62) - 1;
   private static final long VERSION = 7L << COUNTER_BITS;

@@ -10,7 +10,8 @@ import java.util.List;
  * @param migrations the folder of the migrations that create that function or table
  * @param grant the hint that says which privileges a role needs for that function or table
  * @param ids the IDs of its events, in order
- * @param alternative a remedy other than running the migrations, to suggest if that function or table is missing; empty if there is no other remedy
+ * @param alternative a remedy other than running the migrations, to suggest if that function or
+ *     table is missing; empty if there is no other remedy
  */
 public record Call(
     String what,

@@ -9,7 +9,8 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * A savepoint that also works in a JTA or XA transaction. Drivers and pools refuse JDBC's savepoint
- * methods there, but the servers accept the equivalent SQL statements, so this class falls back to those.
+ * methods there, but the servers accept the equivalent SQL statements, so this class falls back to
+ * those.
  *
  * @param savepoint the JDBC savepoint; null if the savepoint was set with an SQL statement instead
  */

@@ -30,17 +30,26 @@ public final class OneTableSql {
   private static final String ONE_ROW = "?::uuid, ?::text, ?::text, ?::text, ?::jsonb, ?::jsonb";
 
   /**
-   * Expands six array parameters into rows. Each is first cast to text[], because the Vert.x PostgreSQL client, with which a caller may run these statements, accepts
-   * strings only for a parameter of that type.
+   * Expands six array parameters into rows. Each is first cast to text[], because the Vert.x
+   * PostgreSQL client, with which a caller may run these statements, accepts strings only for a
+   * parameter of that type.
    */
   private static final String MANY_ROWS =
       "pg_catalog.unnest(?::text[]::uuid[]), pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[]),"
           + " pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[])::jsonb, pg_catalog.unnest(?::text[])::jsonb";
 
   /**
-   * The FROM and WHERE clauses of the insert. They produce one row, but raise an error if the table was created by a full installation. They recognize such a table by the columns that the SQL function {@code outbox_is_outbox} requires. A one-table outbox that a full installation has taken over (adopted) is accepted, because adoption adds no column.
+   * The FROM and WHERE clauses of the insert. They produce one row, but raise an error if the table
+   * was created by a full installation. They recognize such a table by the columns that the SQL
+   * function {@code outbox_is_outbox} requires. A one-table outbox that a full installation has
+   * taken over (adopted) is accepted, because adoption adds no column.
    *
-   * <p>The catalog is read only if the table has a column {@code position}, as a full installation's table does. The lateral subquery tests that by name resolution. If the table has the column, the name refers to that column of a NULL row. If not, it refers to the constant 0 of the outer query, and the planner removes the whole condition. The alternative would be for the writer to check once and remember the result, but that would miss a later change of the table or the search path. PostgreSQL plans the statement again after such a change.
+   * <p>The catalog is read only if the table has a column {@code position}, as a full
+   * installation's table does. The lateral subquery tests that by name resolution. If the table has
+   * the column, the name refers to that column of a NULL row. If not, it refers to the constant 0
+   * of the outer query, and the planner removes the whole condition. The alternative would be for
+   * the writer to check once and remember the result, but that would miss a later change of the
+   * table or the search path. PostgreSQL plans the statement again after such a change.
    */
   private static final String UNLESS_FULL_INSTALLATION =
       """
@@ -90,7 +99,10 @@ public final class OneTableSql {
         "DELETE FROM %s WHERE id = ANY (?::text[]::uuid[])".formatted(table.quoted()));
   }
 
-  /** Makes the server check the statement's row count. The returned statement takes the array of IDs as an additional, last parameter. */
+  /**
+   * Makes the server check the statement's row count. The returned statement takes the array of IDs
+   * as an additional, last parameter.
+   */
   public static String counted(String statement) {
     return COUNTED.formatted(statement, ROWS_DIFFER);
   }

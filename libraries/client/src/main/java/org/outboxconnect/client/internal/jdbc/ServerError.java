@@ -18,7 +18,8 @@ public record ServerError(
     boolean isInFunction) {
 
   private static final String UUID = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
-  // These patterns find the ID in the details "Failing row contains (<id>, …" and "Key (id)=(<id>) already exists", whichever language the server uses for its messages.
+  // These patterns find the ID in the details "Failing row contains (<id>, …" and "Key (id)=(<id>)
+  // already exists", whichever language the server uses for its messages.
   private static final Pattern ROW = Pattern.compile("^[^(]*\\((" + UUID + "), ");
   private static final Pattern KEY = Pattern.compile("\\(id[^)]*\\)=\\((" + UUID + ")[,)]");
 

@@ -16,7 +16,8 @@ import org.outboxconnect.client.internal.Text;
  */
 public record TableName(String schema, String table) {
 
-  // PostgreSQL silently truncates longer names. A table's name must leave room for the suffixes of its functions, so that names such as outbox_write and outbox_append remain distinct.
+  // PostgreSQL silently truncates longer names. A table's name must leave room for the suffixes of
+  // its functions, so that names such as outbox_write and outbox_append remain distinct.
   private static final int MAX_IDENTIFIER_BYTES = 63;
   private static final int MAX_TABLE_BYTES = MAX_IDENTIFIER_BYTES - "_append".length();
   // A quoted part, in which "" is a quote, or a plain one; then a dot or the end.

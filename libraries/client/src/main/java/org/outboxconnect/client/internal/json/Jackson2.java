@@ -21,7 +21,10 @@ public final class Jackson2 {
 
   private Jackson2() {}
 
-  /** Creates a mapper with the Jackson modules that this class's own class loader finds, so that the modules do not depend on the calling thread. */
+  /**
+   * Creates a mapper with the Jackson modules that this class's own class loader finds, so that the
+   * modules do not depend on the calling thread.
+   */
   public static ObjectMapper mapper() {
     return JsonMapper.builder()
         .addModules(JsonMapper.findModules(Jackson2.class.getClassLoader()))
@@ -32,7 +35,8 @@ public final class Jackson2 {
   }
 
   /**
-   * Returns a serializer that uses the mapper. If the payload contains a Jackson 3 {@code JsonNode}, the serializer writes that node's JSON, instead of treating the node as a bean.
+   * Returns a serializer that uses the mapper. If the payload contains a Jackson 3 {@code
+   * JsonNode}, the serializer writes that node's JSON, instead of treating the node as a bean.
    */
   public static PayloadSerializer with(ObjectMapper mapper) {
     if (Trees.JACKSON_3 == null) {

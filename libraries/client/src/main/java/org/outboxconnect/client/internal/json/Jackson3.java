@@ -20,7 +20,10 @@ public final class Jackson3 {
 
   private Jackson3() {}
 
-  /** Creates a mapper with the Jackson modules that this class's own class loader finds, so that the modules do not depend on the calling thread. */
+  /**
+   * Creates a mapper with the Jackson modules that this class's own class loader finds, so that the
+   * modules do not depend on the calling thread.
+   */
   public static ObjectMapper mapper() {
     return JsonMapper.builder()
         .addModules(JsonMapper.Builder.findModules(Jackson3.class.getClassLoader()))
@@ -30,7 +33,8 @@ public final class Jackson3 {
   }
 
   /**
-   * Returns a serializer that uses the mapper. If the payload contains a Jackson 2 {@code JsonNode}, the serializer writes that node's JSON, instead of treating the node as a bean.
+   * Returns a serializer that uses the mapper. If the payload contains a Jackson 2 {@code
+   * JsonNode}, the serializer writes that node's JSON, instead of treating the node as a bean.
    */
   public static PayloadSerializer with(ObjectMapper mapper) {
     if (Trees.JACKSON_2 == null) {

@@ -6,7 +6,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Jackson's exception says about a failure to serialize a payload. It contains none of the payload's data, so it may be logged.
+ * What Jackson's exception says about a failure to serialize a payload. It contains none of the
+ * payload's data, so it may be logged.
  *
  * @param field the path of the field, such as {@code lines[0].price}; empty for the payload itself
  * @param unsupportedType the type that has no serializer; null for any other failure
@@ -35,7 +36,9 @@ public record SerializationFailure(String field, @Nullable String unsupportedTyp
         unsupported ? type : null);
   }
 
-  /** Formats one step of a field's path. The keys of a map are payload data, so they are left out. */
+  /**
+   * Formats one step of a field's path. The keys of a map are payload data, so they are left out.
+   */
   static String step(@Nullable Object owner, @Nullable String name, int index) {
     return name == null ? "[" + index + "]" : owner instanceof Map<?, ?> ? ".*" : "." + name;
   }

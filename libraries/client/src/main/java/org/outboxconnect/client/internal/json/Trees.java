@@ -4,7 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.PayloadSerializer;
 
 /**
- * Recognizes the JSON trees ({@code JsonNode}) of both Jackson versions. Each major version mistakes the other's tree for a bean, and would write the results of its getters instead of the JSON that it holds.
+ * Recognizes the JSON trees ({@code JsonNode}) of both Jackson versions. Each major version
+ * mistakes the other's tree for a bean, and would write the results of its getters instead of the
+ * JSON that it holds.
  */
 public final class Trees {
 

@@ -1,8 +1,8 @@
 package org.outboxconnect.client.internal.jsonb;
 
 /**
- * Computes how jsonb renders a JSON number. The type jsonb keeps every digit and expands exponents, so a few
- * characters can become a very long text, or overflow.
+ * Computes how jsonb renders a JSON number. The type jsonb keeps every digit and expands exponents,
+ * so a few characters can become a very long text, or overflow.
  */
 final class JsonbNumber {
 

@@ -21,7 +21,8 @@ import org.outboxconnect.client.internal.event.EventFault;
  */
 public final class JsonbText {
 
-  // The maximum nesting depth. It equals the default limit of Jackson's readers, so that most consumers can read the payload. PostgreSQL
+  // The maximum nesting depth. It equals the default limit of Jackson's readers, so that most
+  // consumers can read the payload. PostgreSQL
   // accepts deeper nesting.
   private static final int MAX_DEPTH = 1000;
 
@@ -31,7 +32,8 @@ public final class JsonbText {
           // Do not cache member names: they may be data, so the cache would grow and never shrink.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-          // Lift Jackson's length limits. The text is in memory already, and the writer limits its size with a better error message.
+          // Lift Jackson's length limits. The text is in memory already, and the writer limits its
+          // size with a better error message.
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(MAX_DEPTH)

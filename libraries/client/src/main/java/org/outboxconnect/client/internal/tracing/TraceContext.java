@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.Tracestate;
 
 /**
  * The trace context that one call adds to its events: a valid {@code traceparent}, and with it
- * {@code tracestate} and {@code baggage} if they are valid. If the caller has set any of these headers on an event, none of them is added to that event.
+ * {@code tracestate} and {@code baggage} if they are valid. If the caller has set any of these
+ * headers on an event, none of them is added to that event.
  *
  * @param members the members to add to the headers object, as JSON text, the most important one
  *     first; empty if there is no context
@@ -40,14 +41,16 @@ public record TraceContext(List<String> members) {
    */
   public static TraceContext of(Map<String, String> values) {
     String traceparent = Traceparent.trim(values.getOrDefault(TRACEPARENT, ""));
-    // A valid traceparent of a future W3C version can end in any characters, so also check that PostgreSQL can store them.
+    // A valid traceparent of a future W3C version can end in any characters, so also check that
+    // PostgreSQL can store them.
     if (!Traceparent.isValid(traceparent) || Text.unstorable(traceparent).isPresent()) {
       return NONE;
     }
     List<String> members = new ArrayList<>();
     members.add(member(TRACEPARENT, traceparent));
     String tracestate = Traceparent.trim(values.getOrDefault(TRACESTATE, ""));
-    // A long tracestate is not shortened here, because the relay shortens it, and counts how often it has had to do so.
+    // A long tracestate is not shortened here, because the relay shortens it, and counts how often
+    // it has had to do so.
     if (Tracestate.of(tracestate).hasMembers()) {
       members.add(member(TRACESTATE, tracestate));
     }

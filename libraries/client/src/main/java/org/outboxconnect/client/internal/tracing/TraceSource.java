@@ -32,7 +32,11 @@ public final class TraceSource {
     return new TraceSource(Map::of);
   }
 
-  /** Returns a source that supplies the context of OpenTelemetry's current span. It first asks the OpenTelemetry API on the application's class path. If that has no current span, it asks OpenTelemetry's Java agent. */
+  /**
+   * Returns a source that supplies the context of OpenTelemetry's current span. It first asks the
+   * OpenTelemetry API on the application's class path. If that has no current span, it asks
+   * OpenTelemetry's Java agent.
+   */
   public static TraceSource openTelemetry() {
     Supplier<Map<String, String>> api = ofApi();
     Contexts agent = JavaAgent.running().map(JavaAgent::contexts).orElse(null);

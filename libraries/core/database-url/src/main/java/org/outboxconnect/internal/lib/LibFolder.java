@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.MixedReleases;
 
 /**
- * Runs a program with the jars of the folder {@code lib} beside its own jar. This class is needed because {@code java -jar} has no option for adding jars to the class path.
+ * Runs a program with the jars of the folder {@code lib} beside its own jar. This class is needed
+ * because {@code java -jar} has no option for adding jars to the class path.
  */
 public final class LibFolder {
 
@@ -27,7 +28,10 @@ public final class LibFolder {
    */
   private static final String LOADER = "outbox-tool-with-lib";
 
-  /** The exit code for a broken installation. The launcher script that starts the tool uses the same code. */
+  /**
+   * The exit code for a broken installation. The launcher script that starts the tool uses the same
+   * code.
+   */
   private static final int CANNOT_START = 127;
 
   private LibFolder() {}
@@ -62,7 +66,11 @@ public final class LibFolder {
    * itself in a folder {@code lib}, so the jars there that are not tools are added too.
    */
   private static List<Path> classPath(Path jar) {
-    List<Path> jars = new ArrayList<>(List.of(jar)); // The tool's jar comes first, so that the libraries in it take precedence over those in the other jars.
+    List<Path> jars =
+        new ArrayList<>(
+            List.of(
+                jar)); // The tool's jar comes first, so that the libraries in it take precedence
+    // over those in the other jars.
     jars.addAll(jarsIn(jar.resolveSibling("lib")));
     if (isReleasedTool(jar)) {
       jarsIn(jar.resolveSibling(".")).stream()
@@ -100,7 +108,8 @@ public final class LibFolder {
   private static void run(Class<?> main, URL[] urls, String[] arguments) {
     ClassLoader loader = new URLClassLoader(LOADER, urls, ClassLoader.getPlatformClassLoader());
     MixedReleases.in(loader).ifPresent(LibFolder::refuse);
-    Thread.currentThread().setContextClassLoader(loader); // JDBC looks for drivers through the context class loader.
+    Thread.currentThread()
+        .setContextClassLoader(loader); // JDBC looks for drivers through the context class loader.
     try {
       loader
           .loadClass(main.getName())

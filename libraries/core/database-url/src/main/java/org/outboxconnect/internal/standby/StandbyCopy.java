@@ -4,7 +4,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a primary can tell about a standby's copy of a failover slot. The standby reports the oldest {@code catalog_xmin} of its slots to the primary. The primary shows that value on the physical slot through which the standby replicates.
+ * What a primary can tell about a standby's copy of a failover slot. The standby reports the oldest
+ * {@code catalog_xmin} of its slots to the primary. The primary shows that value on the physical
+ * slot through which the standby replicates.
  */
 public enum StandbyCopy {
   FOLLOWS(""),
@@ -13,7 +15,9 @@ public enum StandbyCopy {
   STALE("it keeps a slot of its own that does not advance, as a former primary does");
 
   /**
-   * How long a healthy standby can look faulty. With the default intervals, a copy catches up with the primary's slot within 40 seconds. A slot that a connector reads on the standby catches up within 85 seconds.
+   * How long a healthy standby can look faulty. With the default intervals, a copy catches up with
+   * the primary's slot within 40 seconds. A slot that a connector reads on the standby catches up
+   * within 85 seconds.
    */
   public static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -45,7 +49,10 @@ public enum StandbyCopy {
     } else if (catalogXmin == own) {
       return FOLLOWS;
     }
-    // An old catalog_xmin is a fault only if the standby has caught up, because a copy cannot advance before the standby has replayed the WAL up to the slot's position. Either hasReplayed or a recent xmin proves that it has caught up. The xmin alone is not enough, because on a former primary, leftover physical slots keep the xmin from advancing.
+    // An old catalog_xmin is a fault only if the standby has caught up, because a copy cannot
+    // advance before the standby has replayed the WAL up to the slot's position. Either hasReplayed
+    // or a recent xmin proves that it has caught up. The xmin alone is not enough, because on a
+    // former primary, leftover physical slots keep the xmin from advancing.
     return catalogXmin > oldest && (hasReplayed || (xmin != null && xmin <= oldest))
         ? STALE
         : UNKNOWN;

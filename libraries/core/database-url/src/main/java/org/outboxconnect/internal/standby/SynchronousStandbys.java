@@ -27,7 +27,10 @@ public record SynchronousStandbys(String setting) {
   /** What happens while too few standbys are streaming. */
   public static final String BLOCKED_IMPACT = "Commits wait, including those of your services";
 
-  /** How to end the wait that {@link #BLOCKED_IMPACT} describes, as an imperative without a full stop. */
+  /**
+   * How to end the wait that {@link #BLOCKED_IMPACT} describes, as an imperative without a full
+   * stop.
+   */
   public static final String BLOCKED_FIX =
       "connect a standby with a listed application_name. To commit without any, run `ALTER SYSTEM SET synchronous_standby_names = ''` and `SELECT pg_reload_conf()` (docs/operations/failover.md#synchronous-standbys)";
 
@@ -40,7 +43,9 @@ public record SynchronousStandbys(String setting) {
       """;
 
   /**
-   * Lists the connected standbys that can confirm commits. This excludes the connection of a base backup. Without the role pg_monitor, the column state is null, and every connection then counts.
+   * Lists the connected standbys that can confirm commits. This excludes the connection of a base
+   * backup. Without the role pg_monitor, the column state is null, and every connection then
+   * counts.
    */
   private static final String CONNECTED_QUERY =
       "SELECT application_name FROM pg_catalog.pg_stat_replication WHERE state IS NULL OR (state IN ('streaming', 'stopping') AND flush_lsn IS NOT NULL)";
@@ -49,7 +54,9 @@ public record SynchronousStandbys(String setting) {
   private static final List<String> READERS = List.of("Debezium Streaming", "outbox-cdc");
 
   /**
-   * The value of the setting on Neon, a managed PostgreSQL service, where it stands for the storage layer. That is a background worker, which pg_stat_replication may not list, so it is never reported as a missing standby.
+   * The value of the setting on Neon, a managed PostgreSQL service, where it stands for the storage
+   * layer. That is a background worker, which pg_stat_replication may not list, so it is never
+   * reported as a missing standby.
    */
   private static final String NEON_STORAGE = "walproposer";
 

@@ -94,7 +94,10 @@ final class Parameters {
     return jdbc.entrySet().stream().map(e -> e.getKey() + "=" + encode(e.getValue())).toList();
   }
 
-  /** Encodes a part of a URL. A space becomes {@code %20}, because libpq does not decode a plus sign as a space. */
+  /**
+   * Encodes a part of a URL. A space becomes {@code %20}, because libpq does not decode a plus sign
+   * as a space.
+   */
   static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Reads libpq's password file. pgjdbc's own reader is not used, because it finds nothing for a URL with several hosts, and
- * cannot be given a path per connection.
+ * Reads libpq's password file. pgjdbc's own reader is not used, because it finds nothing for a URL
+ * with several hosts, and cannot be given a path per connection.
  */
 final class PasswordFile {
 

@@ -45,7 +45,8 @@ public final class FileTrouble {
   }
 
   /**
-   * Returns the reason that the operating system gave. Unlike the other descriptions in this class, the operating system's messages begin with a capital letter.
+   * Returns the reason that the operating system gave. Unlike the other descriptions in this class,
+   * the operating system's messages begin with a capital letter.
    */
   private static String systemText(Exception failure) {
     String said =

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *     infinity; null if unknown. Use this figure for paging.
  * @param limit the limit that is reached first; null if unknown
  * @param lowConfidence whether less than a day of load is known
- * @param batchExceedsRoom whether the busiest hour of the last day alone would exhaust the headroom, which is the amount of WAL that can still be written before a limit is reached
+ * @param batchExceedsRoom whether the busiest hour of the last day alone would exhaust the
+ *     headroom, which is the amount of WAL that can still be written before a limit is reached
  */
 public record Forecast(
     @Nullable Double outageBudgetSeconds,

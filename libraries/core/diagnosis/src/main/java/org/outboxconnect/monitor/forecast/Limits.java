@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  * Limits that a server cannot report.
  *
  * @param walVolumeBytes size of the volume that holds the WAL; null if unknown
- * @param providerIdle how long a slot may be without a consumer before the cloud provider removes it; null if the provider never does
+ * @param providerIdle how long a slot may be without a consumer before the cloud provider removes
+ *     it; null if the provider never does
  */
 public record Limits(@Nullable Long walVolumeBytes, @Nullable Duration providerIdle) {
 

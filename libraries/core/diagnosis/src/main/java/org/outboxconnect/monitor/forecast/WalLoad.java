@@ -6,8 +6,13 @@ import java.util.OptionalDouble;
 /**
  * How much WAL a server writes, in bytes per minute, oldest first. Immutable.
  *
- * <p>The class forecasts how long it takes to write a given amount of WAL. With 24 hours of history, the forecast is the shorter of two estimates. The first, the replay, assumes that the last 24 hours repeat from their start. The second assumes that the mean rate of the last hour continues. The replay anticipates nightly and hourly batch jobs: for a nightly job it gave 4 hours of warning, where the mean alone gave 7 minutes. The mean detects a change in load. With less history, the forecast has low confidence and uses the
- * higher of the 5-minute mean and the overall mean.
+ * <p>The class forecasts how long it takes to write a given amount of WAL. With 24 hours of
+ * history, the forecast is the shorter of two estimates. The first, the replay, assumes that the
+ * last 24 hours repeat from their start. The second assumes that the mean rate of the last hour
+ * continues. The replay anticipates nightly and hourly batch jobs: for a nightly job it gave 4
+ * hours of warning, where the mean alone gave 7 minutes. The mean detects a change in load. With
+ * less history, the forecast has low confidence and uses the higher of the 5-minute mean and the
+ * overall mean.
  */
 public final class WalLoad {
 

@@ -1,4 +1,7 @@
-/** Forecasts how much more WAL can be written before a slot is at risk (its headroom), and how long that headroom will last. */
+/**
+ * Forecasts how much more WAL can be written before a slot is at risk (its headroom), and how long
+ * that headroom will last.
+ */
 @NullMarked
 package org.outboxconnect.monitor.forecast;
 

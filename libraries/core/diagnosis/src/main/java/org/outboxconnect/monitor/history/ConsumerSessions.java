@@ -9,7 +9,10 @@ import java.util.stream.Stream;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
-/** Records the server processes that have recently held a slot, oldest first. Each entry is called a session, because it stands for one connection of the slot's consumer. Not thread-safe. */
+/**
+ * Records the server processes that have recently held a slot, oldest first. Each entry is called a
+ * session, because it stands for one connection of the slot's consumer. Not thread-safe.
+ */
 final class ConsumerSessions {
 
   /**

@@ -7,7 +7,8 @@ import org.outboxconnect.monitor.sample.ServerIdentity;
 import org.outboxconnect.monitor.sample.ServerSample;
 
 /**
- * Detects that a server was replaced or rewound between two polls. After such a change, its LSNs cannot be compared with the LSNs of earlier polls.
+ * Detects that a server was replaced or rewound between two polls. After such a change, its LSNs
+ * cannot be compared with the LSNs of earlier polls.
  *
  * @param systemIdentifier the server's system identifier; null if unknown
  * @param timeline its timeline; null if unknown

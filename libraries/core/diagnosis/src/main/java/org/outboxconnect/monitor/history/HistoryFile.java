@@ -17,8 +17,10 @@ import java.util.zip.CRC32;
 import org.outboxconnect.monitor.file.FileTrouble;
 
 /**
- * Stores one server's history in a small file, so that a monitor restart does not lose the record of how much WAL the server wrote during the last day. The file is rewritten in full and replaced atomically. A file that is corrupt or has
- * another version is ignored with a warning, and the history starts empty.
+ * Stores one server's history in a small file, so that a monitor restart does not lose the record
+ * of how much WAL the server wrote during the last day. The file is rewritten in full and replaced
+ * atomically. A file that is corrupt or has another version is ignored with a warning, and the
+ * history starts empty.
  */
 public final class HistoryFile {
 

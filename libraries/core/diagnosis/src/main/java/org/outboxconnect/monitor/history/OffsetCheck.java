@@ -9,7 +9,10 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL. A poll reads the offset after the end of WAL, so a healthy offset can have passed that position in the meantime. The check therefore requires that the offset of the previous poll is also beyond the current end of WAL.
+ * Detects that a connector's offset in Kafka Connect is beyond the server's end of WAL. A poll
+ * reads the offset after the end of WAL, so a healthy offset can have passed that position in the
+ * meantime. The check therefore requires that the offset of the previous poll is also beyond the
+ * current end of WAL.
  */
 final class OffsetCheck {
 

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentPoints {
 
-  /** How long points are kept: 15 minutes, over which a trend is measured, plus the preceding 15 minutes, with which that period is compared. */
+  /**
+   * How long points are kept: 15 minutes, over which a trend is measured, plus the preceding 15
+   * minutes, with which that period is compared.
+   */
   private static final Duration WINDOW = Duration.ofMinutes(30);
 
   /** The maximum number of points. It bounds memory use at any poll interval. */
@@ -50,7 +53,8 @@ final class RecentPoints {
 
   /**
    * Tells whether every sample of the last {@code time} exceeds every sample of the period before.
-   * Whole periods are compared because the distances of a healthy slot rise and fall in a sawtooth, so two samples alone show no trend.
+   * Whole periods are compared because the distances of a healthy slot rise and fall in a sawtooth,
+   * so two samples alone show no trend.
    */
   boolean grow(Function<SlotPoint, @Nullable Long> measure, Duration time) {
     Instant middle = newest().at().minus(time);
@@ -66,7 +70,11 @@ final class RecentPoints {
   }
 
   /**
-   * Returns how long logical decoding has been spilling changes to temporary files, or streaming them, without completing a transaction. Only the samples after the last decoded transaction are considered. The time starts at the first of them that shows more spilled bytes than its predecessor, and is zero if there is no such sample. The time before that sample does not count, because the server may have been idle.
+   * Returns how long logical decoding has been spilling changes to temporary files, or streaming
+   * them, without completing a transaction. Only the samples after the last decoded transaction are
+   * considered. The time starts at the first of them that shows more spilled bytes than its
+   * predecessor, and is zero if there is no such sample. The time before that sample does not
+   * count, because the server may have been idle.
    */
   Duration spilling() {
     SlotPoint before = null;

@@ -21,12 +21,16 @@ import org.outboxconnect.monitor.sample.SlotSample;
 public final class ServerHistory implements LagSource {
 
   /**
-   * A consumer that lags by less than this many bytes counts as having confirmed all WAL. An idle consumer's confirmed position stays
-   * slightly behind the end of WAL: 56 to 408 bytes were measured.
+   * A consumer that lags by less than this many bytes counts as having confirmed all WAL. An idle
+   * consumer's confirmed position stays slightly behind the end of WAL: 56 to 408 bytes were
+   * measured.
    */
   public static final long RESIDUE_BYTES = 1_024;
 
-  /** If the monitor's clock is set back by less than this, the history waits for the clock to catch up. If the clock is set back by more, the history is dropped. */
+  /**
+   * If the monitor's clock is set back by less than this, the history waits for the clock to catch
+   * up. If the clock is set back by more, the history is dropped.
+   */
   private static final Duration CLOCK_STEP = Duration.ofMinutes(5);
 
   private RecentPositions recent = new RecentPositions();
@@ -176,7 +180,9 @@ public final class ServerHistory implements LagSource {
    * {@inheritDoc}
    *
    * <p>The lag is the age of the latest poll at which the server was at or before the confirmed
-   * position, so it does not grow on an idle server. If the confirmed position is older than all recorded positions, the result is the age of the oldest recorded minute, which is a lower bound of the real lag.
+   * position, so it does not grow on an idle server. If the confirmed position is older than all
+   * recorded positions, the result is the age of the oldest recorded minute, which is a lower bound
+   * of the real lag.
    */
   @Override
   public Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now) {

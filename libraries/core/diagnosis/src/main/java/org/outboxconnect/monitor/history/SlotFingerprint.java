@@ -14,12 +14,13 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
 
 /**
  * Detects that a slot was dropped and recreated between two polls. {@code pg_replication_slots}
- * shows neither a slot's age nor an identity, but recreating a slot resets its decoding statistics. On PostgreSQL 17 and later, that reset is immediate.
+ * shows neither a slot's age nor an identity, but recreating a slot resets its decoding statistics.
+ * On PostgreSQL 17 and later, that reset is immediate.
  *
  * <p>The statistics also start over after a manual reset, which the server records, and after a
- * server crash, which need not restart the postmaster. Neither must be mistaken for a recreated slot. A crash can be told apart, because it resets all statistics,
- * including those of the archiver and the tables, and leaves the slot where the last checkpoint
- * saved it.
+ * server crash, which need not restart the postmaster. Neither must be mistaken for a recreated
+ * slot. A crash can be told apart, because it resets all statistics, including those of the
+ * archiver and the tables, and leaves the slot where the last checkpoint saved it.
  *
  * @param startedAt when the server started; null if unknown
  * @param statistics the slot's decoding statistics; null if unknown, or if this version does not
@@ -28,7 +29,8 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * @param confirmed the slot's confirmed LSN; null for a physical slot
  * @param keptFrom the oldest WAL retained for the slot; null if the slot retains no WAL
  * @param head the server's end of WAL
- * @param inserted the number of rows inserted into the watched outboxes, according to the table statistics
+ * @param inserted the number of rows inserted into the watched outboxes, according to the table
+ *     statistics
  */
 record SlotFingerprint(
     @Nullable Instant startedAt,
@@ -76,7 +78,8 @@ record SlotFingerprint(
 
   /**
    * Whether the new slot starts clearly beyond the old slot's confirmed LSN, or one of the two
-   * positions is unknown. If the new slot starts at about the same position, nothing was written in between, so no event can have been skipped.
+   * positions is unknown. If the new slot starts at about the same position, nothing was written in
+   * between, so no event can have been skipped.
    */
   private boolean skips(@Nullable Lsn from) {
     return from == null || keptFrom == null || keptFrom.minus(from) > ServerHistory.RESIDUE_BYTES;

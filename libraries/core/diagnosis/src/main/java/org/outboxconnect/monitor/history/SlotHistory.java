@@ -12,8 +12,8 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot: its WAL distances (see {@link SlotPoint}) over the last half hour, and how long each of its values has
- * been unchanged. Not thread-safe: only the polling thread uses it.
+ * The history of a slot: its WAL distances (see {@link SlotPoint}) over the last half hour, and how
+ * long each of its values has been unchanged. Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
 
@@ -47,7 +47,8 @@ public final class SlotHistory {
       return; // the clock was set back: ignore polls until it catches up
     }
     firstLook = looks == 0 ? now : firstLook;
-    // The process that holds the slot at the first poll connected at an unknown earlier time. It is recorded with Instant.MIN, so that it never counts as a recent connection.
+    // The process that holds the slot at the first poll connected at an unknown earlier time. It is
+    // recorded with Instant.MIN, so that it never counts as a recent connection.
     sessions.add(looks == 0 ? Instant.MIN : now, slot);
     compare(sample, slot);
     lastLook = now;
@@ -103,7 +104,10 @@ public final class SlotHistory {
     return marks.outstanding.value() == null ? Duration.ZERO : marks.outstanding.age(lastLook);
   }
 
-  /** For a physical slot, how long its standby has shown no sign of a usable copy of a failover slot; zero if the standby shows such a sign. */
+  /**
+   * For a physical slot, how long its standby has shown no sign of a usable copy of a failover
+   * slot; zero if the standby shows such a sign.
+   */
   public Duration unsynced() {
     return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);
   }
@@ -165,13 +169,17 @@ public final class SlotHistory {
     return marks.reply.value() == null ? Duration.ZERO : marks.reply.age(lastLook);
   }
 
-  /** How long the slot's last consumer had sent no status update (see {@link #silent}) when it was last seen connected. */
+  /**
+   * How long the slot's last consumer had sent no status update (see {@link #silent}) when it was
+   * last seen connected.
+   */
   public Duration silentAtDisconnect() {
     return lastSilence;
   }
 
   /**
-   * How long ago the connector's offset in Kafka Connect was last seen beyond the end of WAL; empty if that was never seen, or if the offset has been reset since.
+   * How long ago the connector's offset in Kafka Connect was last seen beyond the end of WAL; empty
+   * if that was never seen, or if the offset has been reset since.
    */
   public Optional<Duration> sinceOffsetBeyondWal() {
     return offset.lastBeyondWal().map(then -> Duration.between(then, lastLook));
@@ -187,7 +195,10 @@ public final class SlotHistory {
     return marks.ahead.ageIf(true, lastLook);
   }
 
-  /** How long rows have been inserted into the slot's outbox while the consumer has confirmed nothing; zero if no rows were inserted. */
+  /**
+   * How long rows have been inserted into the slot's outbox while the consumer has confirmed
+   * nothing; zero if no rows were inserted.
+   */
   public Duration inflow() {
     return marks.inflow.ageIf(true, lastLook);
   }

@@ -15,7 +15,8 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
  * @param retained from the oldest retained WAL to the end of WAL
  * @param behind from what the consumer confirmed to what could be decoded
  * @param pinned from the oldest retained WAL to what the consumer confirmed
- * @param spilled the bytes that logical decoding has spilled to temporary files or streamed, according to the slot's statistics
+ * @param spilled the bytes that logical decoding has spilled to temporary files or streamed,
+ *     according to the slot's statistics
  * @param transactions the number of decoded transactions, according to the slot's statistics
  */
 public record SlotPoint(

@@ -16,7 +16,9 @@ import org.outboxconnect.monitor.sample.WalStatus;
 final class TrackedValues {
 
   /**
-   * How long PostgreSQL's statistics can take to count an insert into the outbox table. If an insert is counted within this time after the consumer has confirmed a position, that confirmation may already cover the insert.
+   * How long PostgreSQL's statistics can take to count an insert into the outbox table. If an
+   * insert is counted within this time after the consumer has confirmed a position, that
+   * confirmation may already cover the insert.
    */
   private static final Duration STATISTICS_DELAY = Duration.ofSeconds(60);
 
@@ -55,10 +57,16 @@ final class TrackedValues {
   /** Whether the slot was inactive while Kafka Connect reported its connector as running. */
   final LastChange<Boolean> unused = new LastChange<>();
 
-  /** The catalog_xmin of a physical slot (0 if it has none) while its standby seems to lack a usable copy of a failover slot. At all other times the value is null. */
+  /**
+   * The catalog_xmin of a physical slot (0 if it has none) while its standby seems to lack a usable
+   * copy of a failover slot. At all other times the value is null.
+   */
   final LastChange<Long> unsynced = new LastChange<>();
 
-  /** The number of rows inserted into the outbox, read once the statistics had caught up with the consumer's last confirmation. A higher count means that newer rows are waiting. */
+  /**
+   * The number of rows inserted into the outbox, read once the statistics had caught up with the
+   * consumer's last confirmation. A higher count means that newer rows are waiting.
+   */
   private long insertedBaseline = NO_BASELINE;
 
   /** The bytes that were retained when {@link #restart} last moved. */

@@ -15,7 +15,8 @@ public final class UnexplainedWal {
 
   /**
    * The bytes in excess of what slots, checkpoints and {@code wal_keep_size} retain. That estimate
-   * is inexact, so an excess counts only if the directory is more than twice as large as the estimate.
+   * is inexact, so an excess counts only if the directory is more than twice as large as the
+   * estimate.
    *
    * @return zero if all is explained; empty if the directory or the settings are hidden
    */

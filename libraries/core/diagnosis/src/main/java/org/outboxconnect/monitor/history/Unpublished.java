@@ -13,7 +13,9 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.sample.WaitingRows;
 
 /**
- * Computes how long the events of an outbox have waited for their relay. The time comes from the view {@code outbox_status}. If the schema or the connector is too old to report progress there, the time is estimated.
+ * Computes how long the events of an outbox have waited for their relay. The time comes from the
+ * view {@code outbox_status}. If the schema or the connector is too old to report progress there,
+ * the time is estimated.
  */
 public final class Unpublished {
 
@@ -54,7 +56,10 @@ public final class Unpublished {
    */
   public static Optional<Duration> behindSlot(OutboxSample outbox, @Nullable SlotHistory slot) {
     if (outbox.progress().isPresent()) {
-      // The reported delay is not always caused by this slot. The delay of a sharded outbox is that of its slowest shard, which may have another slot. Held events are late too, but not because of the slot. In both cases, the delay is capped at the time for which this slot has confirmed nothing.
+      // The reported delay is not always caused by this slot. The delay of a sharded outbox is that
+      // of its slowest shard, which may have another slot. Held events are late too, but not
+      // because of the slot. In both cases, the delay is capped at the time for which this slot has
+      // confirmed nothing.
       boolean isOfSlot = outbox.slots().size() == 1 && !outbox.progress().get().holdsEvents();
       return outbox
           .progress()

@@ -27,7 +27,8 @@ import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
  * The result of one poll with the monitor's queries and rules, at the default thresholds. There is
- * no history, so no rule about a trend applies. The commands that the findings recommend contain no URLs of the database or of Kafka Connect, because the caller adds the URLs that it uses.
+ * no history, so no rule about a trend applies. The commands that the findings recommend contain no
+ * URLs of the database or of Kafka Connect, because the caller adds the URLs that it uses.
  *
  * @param look what the poll found
  * @param findings everything that is wrong

@@ -16,7 +16,9 @@ import org.outboxconnect.monitor.sample.StandaloneTable;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Finds the slot of each table of a one-table setup, which has no registry. It remembers each slot that it has found from one poll to the next, so that dropping the slot or its publication raises an alert. Not thread-safe.
+ * Finds the slot of each table of a one-table setup, which has no registry. It remembers each slot
+ * that it has found from one poll to the next, so that dropping the slot or its publication raises
+ * an alert. Not thread-safe.
  */
 final class OneTableOutboxes {
   private List<OutboxWatch> previous = List.of();
@@ -33,7 +35,10 @@ final class OneTableOutboxes {
     return addTo(sample, captures);
   }
 
-  /** Adds the one-table outboxes to a sample, given what the Debezium connector of each slot captures. */
+  /**
+   * Adds the one-table outboxes to a sample, given what the Debezium connector of each slot
+   * captures.
+   */
   ServerSample addTo(ServerSample sample, Map<String, Capture> captures) {
     List<OutboxSample> all = new ArrayList<>(sample.outboxes());
     all.removeIf(outbox -> outbox.isOneTable() && mayBeAdopted(outbox, sample));
@@ -64,7 +69,13 @@ final class OneTableOutboxes {
   }
 
   /**
-   * Finds the slot of a Debezium connector that reads the table's own publication. That is a publication that lists no other table. If there is only one table, a connector also matches if it has the heartbeat query of the one-table preset. That way the connector is still found when the publication is missing, and the missing publication is noticed. Publications of other databases can have the same name, so several connectors may match. A connector whose slot is in the table's database is preferred to a connector whose slot does not exist. A slot of another database never counts.
+   * Finds the slot of a Debezium connector that reads the table's own publication. That is a
+   * publication that lists no other table. If there is only one table, a connector also matches if
+   * it has the heartbeat query of the one-table preset. That way the connector is still found when
+   * the publication is missing, and the missing publication is noticed. Publications of other
+   * databases can have the same name, so several connectors may match. A connector whose slot is in
+   * the table's database is preferred to a connector whose slot does not exist. A slot of another
+   * database never counts.
    */
   private static Optional<OutboxSample> fromConnector(
       StandaloneTable table, ServerSample sample, Map<String, Capture> captures) {

@@ -26,8 +26,9 @@ import org.outboxconnect.monitor.verdict.ReleasedEvents;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
- * Turns each sample, which holds the raw data of one poll of a server, into a {@link Look}, which adds the diagnoses and trends that the monitor shows. Call it once per sample, in order. All slots are recorded
- * and assessed, but only the selected ones are shown. Not thread-safe.
+ * Turns each sample, which holds the raw data of one poll of a server, into a {@link Look}, which
+ * adds the diagnoses and trends that the monitor shows. Call it once per sample, in order. All
+ * slots are recorded and assessed, but only the selected ones are shown. Not thread-safe.
  */
 public final class SampleProcessor {
 
@@ -90,7 +91,10 @@ public final class SampleProcessor {
         events);
   }
 
-  /** Adds the WAL written since the previous sample to the total. Nothing is added if the history was just reset ({@code broken}), because LSNs from before and after a reset are not comparable. */
+  /**
+   * Adds the WAL written since the previous sample to the total. Nothing is added if the history
+   * was just reset ({@code broken}), because LSNs from before and after a reset are not comparable.
+   */
   private void count(Lsn now, boolean broken) {
     Lsn before = head;
     if (before != null && !broken) {
@@ -109,7 +113,11 @@ public final class SampleProcessor {
     return history.slot(slot).map(SlotHistory::points).orElse(List.of());
   }
 
-  /** Diagnoses an outbox. If this poll could not read the outbox's status, the status from an earlier poll is used. The result then keeps the diagnoses of that status, but reports no age of the oldest event. */
+  /**
+   * Diagnoses an outbox. If this poll could not read the outbox's status, the status from an
+   * earlier poll is used. The result then keeps the diagnoses of that status, but reports no age of
+   * the oldest event.
+   */
   private OutboxStatus status(
       OutboxSample outbox, List<SlotAssessment> slots, ServerSample sample) {
     boolean outdated = sample.discovery().outboxes().hasFailed();

@@ -6,13 +6,18 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
-/** Converts the status that a store's {@link OutboxAdmin} reports into a {@link RelayStatus}, which is the input of the rules that diagnose an outbox. */
+/**
+ * Converts the status that a store's {@link OutboxAdmin} reports into a {@link RelayStatus}, which
+ * is the input of the rules that diagnose an outbox.
+ */
 public final class StoreStatus {
 
   private StoreStatus() {}
 
   /**
-   * Converts the status of one outbox. The result has no slots, and no text of a problem or a possible gap. Only PostgreSQL has these, and the administrative interface reports such problems and gaps as findings of its own.
+   * Converts the status of one outbox. The result has no slots, and no text of a problem or a
+   * possible gap. Only PostgreSQL has these, and the administrative interface reports such problems
+   * and gaps as findings of its own.
    */
   public static RelayStatus of(String table, OutboxAdmin.Status status) {
     OutboxAdmin.Relay relay = status.relay();

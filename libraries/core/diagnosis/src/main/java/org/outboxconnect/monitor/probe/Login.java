@@ -8,8 +8,9 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Opens the monitor's database sessions, with settings that keep them from causing an outage: they are read-only, time out after half a second on a
- * lock and five seconds on a statement, and leave no transaction open that would block vacuum.
+ * Opens the monitor's database sessions, with settings that keep them from causing an outage: they
+ * are read-only, time out after half a second on a lock and five seconds on a statement, and leave
+ * no transaction open that would block vacuum.
  */
 final class Login {
 
@@ -55,7 +56,8 @@ final class Login {
     try {
       return Session.on(connect(server.url(), properties), SESSION);
     } catch (SQLException failure) {
-      // Add a hint if the login failed for lack of a password. With SCRAM authentication, the driver reports that failure (SQLSTATE 08004). With other methods, the server does (28P01).
+      // Add a hint if the login failed for lack of a password. With SCRAM authentication, the
+      // driver reports that failure (SQLSTATE 08004). With other methods, the server does (28P01).
       if (password.isEmpty()
           && !server.url().contains("authenticationPluginClassName=")
           && String.valueOf(failure.getSQLState()).matches("08004|28P01")) {
@@ -71,7 +73,8 @@ final class Login {
   }
 
   /**
-   * Connects to the server. If the startup options are refused as a protocol violation, it connects again without them. PgBouncer refuses these options unless it is configured to ignore them.
+   * Connects to the server. If the startup options are refused as a protocol violation, it connects
+   * again without them. PgBouncer refuses these options unless it is configured to ignore them.
    */
   private static Connection connect(String url, Properties properties) throws SQLException {
     try {

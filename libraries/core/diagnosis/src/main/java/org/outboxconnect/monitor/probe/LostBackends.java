@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * Tracks the server backends that broken sessions may have left behind. A hung backend outlives its
- * connection, and a backend that a network failure has cut off stays for hours, so without this tracking each poll could leave another backend behind. Not thread-safe.
+ * connection, and a backend that a network failure has cut off stays for hours, so without this
+ * tracking each poll could leave another backend behind. Not thread-safe.
  */
 final class LostBackends {
 
@@ -27,7 +28,8 @@ final class LostBackends {
   private static final String FIND = "SELECT pid" + THIS_ONE;
 
   /**
-   * Terminates the backend and waits up to half a second for it to exit. If the operating system has suspended the process, it exits only once it is resumed.
+   * Terminates the backend and waits up to half a second for it to exit. If the operating system
+   * has suspended the process, it exits only once it is resumed.
    */
   private static final String END =
       "SELECT pg_catalog.pg_terminate_backend(pid, 500) AS ended" + THIS_ONE;
@@ -46,7 +48,10 @@ final class LostBackends {
     lost.add(backend);
   }
 
-  /** Terminates leftover backends and forgets those that are gone. If a backend remains, returns a message about it. */
+  /**
+   * Terminates leftover backends and forgets those that are gone. If a backend remains, returns a
+   * message about it.
+   */
   Optional<String> hanging(Session session) throws SQLException {
     for (Iterator<Backend> backends = lost.iterator(); backends.hasNext(); ) {
       Backend backend = backends.next();

@@ -18,7 +18,8 @@ import org.outboxconnect.monitor.sample.WaitingRows;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Samples the outboxes that the monitor's configuration lists, and those that were discovered in the database's registry.
+ * Samples the outboxes that the monitor's configuration lists, and those that were discovered in
+ * the database's registry.
  *
  * @param session the database connection that runs the queries
  * @param lag returns, for a slot's name, the age of the WAL that the slot has not confirmed

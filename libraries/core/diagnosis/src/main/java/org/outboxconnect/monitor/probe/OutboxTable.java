@@ -65,7 +65,10 @@ record OutboxTable(String schema, String table) {
       "SELECT p.pubname, p.pubinsert, %s FROM pg_catalog.pg_publication AS p";
 
   /**
-   * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that its value is hidden from the planner, which then prefers to read in the index's order. With a constant LIMIT, and with statistics from before the backlog arose, the planner would read and sort every row.
+   * Counts the unpublished rows and finds the age of the oldest. The LIMIT is a subquery so that
+   * its value is hidden from the planner, which then prefers to read in the index's order. With a
+   * constant LIMIT, and with statistics from before the backlog arose, the planner would read and
+   * sort every row.
    */
   private static final String WAITING =
       """
@@ -97,7 +100,9 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads from the catalogs what a publication publishes of this table. The view pg_publication_tables has the same information, but is not used because it opens the tables and so waits for locks.
+   * Reads from the catalogs what a publication publishes of this table. The view
+   * pg_publication_tables has the same information, but is not used because it opens the tables and
+   * so waits for locks.
    */
   Publication publication(Session session, String name) throws SQLException {
     List<Publication> found = publications(session, " WHERE p.pubname = ?", schema, table, name);
@@ -120,7 +125,10 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay sets {@code published_at} on the rows that it publishes, and {@code outbox_write} sets it on the rows that it deletes at once, so every row without that mark is waiting. The rows are read oldest first, because the age of the oldest row matters most.
+   * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay
+   * sets {@code published_at} on the rows that it publishes, and {@code outbox_write} sets it on
+   * the rows that it deletes at once, so every row without that mark is waiting. The rows are read
+   * oldest first, because the age of the oldest row matters most.
    *
    * @param status null if no registry lists the outbox
    */
@@ -137,7 +145,10 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads the rows that wait for a slot's consumer. With CDC, {@code published_at} is set only some time after a row was published, so its absence does not prove that the row is waiting. A row without it therefore counts only if it is no older than {@code lag}, the age of the WAL that the slot has not confirmed.
+   * Reads the rows that wait for a slot's consumer. With CDC, {@code published_at} is set only some
+   * time after a row was published, so its absence does not prove that the row is waiting. A row
+   * without it therefore counts only if it is no older than {@code lag}, the age of the WAL that
+   * the slot has not confirmed.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
     return session.ask(open -> waiting(open, Long.MIN_VALUE, lag, "DESC"), PRIVILEGES);

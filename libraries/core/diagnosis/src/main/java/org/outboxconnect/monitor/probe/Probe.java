@@ -3,7 +3,8 @@ package org.outboxconnect.monitor.probe;
 import java.sql.SQLException;
 
 /**
- * One query that the monitor runs on a database server. It is unrelated to the CDC relay's test row, which is also called a probe.
+ * One query that the monitor runs on a database server. It is unrelated to the CDC relay's test
+ * row, which is also called a probe.
  *
  * @param <T> the type of the result
  */

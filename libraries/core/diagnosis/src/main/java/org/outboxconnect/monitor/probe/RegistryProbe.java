@@ -19,7 +19,9 @@ import org.outboxconnect.schema.internal.admin.PostgresInboxAdmin;
 import org.outboxconnect.schema.internal.admin.PostgresStatus;
 
 /**
- * Discovers the outboxes and inboxes of a database. If the outboxes' status cannot be read, this class keeps the outboxes from the last successful read, so that a lock on a table does not make a firing alert look resolved. Not thread-safe.
+ * Discovers the outboxes and inboxes of a database. If the outboxes' status cannot be read, this
+ * class keeps the outboxes from the last successful read, so that a lock on a table does not make a
+ * firing alert look resolved. Not thread-safe.
  */
 final class RegistryProbe {
 
@@ -162,7 +164,9 @@ final class RegistryProbe {
             row.instances("instances"),
             home.roleSuffix(),
             row.has("unfinished_check") ? row.textOrNull("unfinished_check") : null);
-    // Decide whether to watch the outbox as CDC or as polled. If neither kind of relay has registered, its rows are taken to wait in the table, as with polling. The exception is a table that is in the publication, and that has a slot or whose relay is listed as "unknown".
+    // Decide whether to watch the outbox as CDC or as polled. If neither kind of relay has
+    // registered, its rows are taken to wait in the table, as with polling. The exception is a
+    // table that is in the publication, and that has a slot or whose relay is listed as "unknown".
     boolean cdc =
         status.isCdc()
             || (!status.isPolling()

@@ -13,7 +13,10 @@ import org.outboxconnect.monitor.sample.Lsn;
 import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.schema.internal.RelayInstance;
 
-/** Reads the current row of a result. The methods whose names end in {@code OrNull} return null for an SQL NULL, where JDBC would return zero or false. */
+/**
+ * Reads the current row of a result. The methods whose names end in {@code OrNull} return null for
+ * an SQL NULL, where JDBC would return zero or false.
+ */
 final class Row {
 
   private static final double NANOS = 1e9;
@@ -24,7 +27,10 @@ final class Row {
     this.result = result;
   }
 
-  /** Whether the result has the given column. An older version of the outbox schema can lack a column. */
+  /**
+   * Whether the result has the given column. An older version of the outbox schema can lack a
+   * column.
+   */
   boolean has(String column) throws SQLException {
     ResultSetMetaData columns = result.getMetaData();
     for (int index = 1; index <= columns.getColumnCount(); index++) {
@@ -71,7 +77,10 @@ final class Row {
     return List.of((String[]) result.getArray(column).getArray());
   }
 
-  /** Returns a description of each relay instance in the column. The query must select that column with {@link RelayInstance#column}. */
+  /**
+   * Returns a description of each relay instance in the column. The query must select that column
+   * with {@link RelayInstance#column}.
+   */
   List<String> instances(String column) throws SQLException {
     return RelayInstance.read(result, column).stream().map(Object::toString).toList();
   }
@@ -95,7 +104,10 @@ final class Row {
     return lsn;
   }
 
-  /** Reads an age in seconds. An age is the difference of two clock readings and can be negative, in which case it becomes zero. */
+  /**
+   * Reads an age in seconds. An age is the difference of two clock readings and can be negative, in
+   * which case it becomes zero.
+   */
   @Nullable Duration ageOrNull(String column) throws SQLException {
     double seconds = result.getDouble(column);
     return result.wasNull() ? null : Duration.ofNanos(Math.max(0, Math.round(seconds * NANOS)));

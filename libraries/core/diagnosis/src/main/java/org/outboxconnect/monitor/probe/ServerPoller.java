@@ -26,7 +26,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
 import org.outboxconnect.monitor.watch.ServerAccess;
 
 /**
- * Polls one server over one connection. It connects on demand and reconnects after an error, but it does not resume polling while the backend of the broken connection still exists on the server.
+ * Polls one server over one connection. It connects on demand and reconnects after an error, but it
+ * does not resume polling while the backend of the broken connection still exists on the server.
  *
  * <p>For use by one thread at a time: a late poll is skipped, never queued. The driver limits
  * connecting to five seconds, and {@link #DEADLINE} limits the rest of a poll.
@@ -95,8 +96,8 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Polls once. A poll consists of several queries, called probes. A failed probe does not affect the others, but there is no sample if the slots
-   * cannot be read.
+   * Polls once. A poll consists of several queries, called probes. A failed probe does not affect
+   * the others, but there is no sample if the slots cannot be read.
    *
    * @param lags provides a slot's lag, for the age of waiting rows
    */
@@ -117,7 +118,8 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Writes a transactional logical decoding message to the WAL, on the connection of the last poll. The polling thread must call it, between two polls.
+   * Writes a transactional logical decoding message to the WAL, on the connection of the last poll.
+   * The polling thread must call it, between two polls.
    *
    * @param prefix the message's prefix
    * @param text its content
@@ -215,7 +217,9 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Returns the age of the WAL that a slot has not confirmed. The age is measured at the current time, not at the start of the poll, because a query compares it with the current age of the outbox's rows.
+   * Returns the age of the WAL that a slot has not confirmed. The age is measured at the current
+   * time, not at the start of the poll, because a query compares it with the current age of the
+   * outbox's rows.
    */
   private Optional<Duration> lag(String name, PositionedSlots slots, LagSource lags) {
     return slots.slots().stream()

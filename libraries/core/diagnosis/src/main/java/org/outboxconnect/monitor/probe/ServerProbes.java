@@ -17,7 +17,10 @@ import org.outboxconnect.monitor.sample.Settings;
 import org.outboxconnect.monitor.sample.SlotStatistics;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
-/** The queries with which the monitor samples a server. Queries that keep state between polls are in other classes. */
+/**
+ * The queries with which the monitor samples a server. Queries that keep state between polls are in
+ * other classes.
+ */
 final class ServerProbes {
 
   private ServerProbes() {}
@@ -58,7 +61,10 @@ final class ServerProbes {
   }
 
   /**
-   * Reads whether commits wait for synchronous standbys. There are two signs of this: too few standbys are streaming, or a COMMIT has taken ten seconds and is waiting for a standby. The second sign detects a standby that is connected but stuck. It also detects that the commits of services wait, even if commits of the monitor's own role would not.
+   * Reads whether commits wait for synchronous standbys. There are two signs of this: too few
+   * standbys are streaming, or a COMMIT has taken ten seconds and is waiting for a standby. The
+   * second sign detects a standby that is connected but stuck. It also detects that the commits of
+   * services wait, even if commits of the monitor's own role would not.
    */
   static boolean lacksStandbys(Session session) throws SQLException {
     return SynchronousStandbys.lacking(session.connection()).isPresent()
@@ -73,8 +79,8 @@ final class ServerProbes {
   }
 
   /**
-   * Reads the size of the safety copies from the statistics of the last vacuum or analyze.
-   * It does not measure the table's files, because that would wait for a lock on the table.
+   * Reads the size of the safety copies from the statistics of the last vacuum or analyze. It does
+   * not measure the table's files, because that would wait for a lock on the table.
    */
   static long copiesBytes(Session session) throws SQLException {
     return session.one(
@@ -104,7 +110,8 @@ final class ServerProbes {
    * began, so the oldest cannot be determined.
    */
   static OpenTransactions writers(Session session) throws SQLException {
-    // Check the privilege first. Without this check, a missing privilege would be reported only while another role happens to be writing.
+    // Check the privilege first. Without this check, a missing privilege would be reported only
+    // while another role happens to be writing.
     if (!session.one(
         "SELECT pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE') AS may_see",
         row -> row.flag("may_see"))) {
@@ -202,7 +209,10 @@ final class ServerProbes {
   }
 
   /**
-   * Writes a transactional logical decoding message, which even a read-only session may do. Returns the LSN of the message rather than that of the commit, because the position that a connector confirms can be before the end of the message's transaction. The commit does not wait for a synchronous standby, so that a missing standby does not stall the poll.
+   * Writes a transactional logical decoding message, which even a read-only session may do. Returns
+   * the LSN of the message rather than that of the commit, because the position that a connector
+   * confirms can be before the end of the message's transaction. The commit does not wait for a
+   * synchronous standby, so that a missing standby does not stall the poll.
    */
   static Lsn emit(Session session, String prefix, String text) throws SQLException {
     return session.one(

@@ -26,7 +26,9 @@ final class Session implements AutoCloseable {
   private final LostBackends.Backend backend;
 
   /**
-   * Whether {@code pg_current_wal_lsn()} is assumed to work on this server. On Amazon Aurora, it fails unless logical replication is enabled. {@link SlotsProbe} clears this flag after such a failure and stops calling the function, so that the server logs one error and not one per poll.
+   * Whether {@code pg_current_wal_lsn()} is assumed to work on this server. On Amazon Aurora, it
+   * fails unless logical replication is enabled. {@link SlotsProbe} clears this flag after such a
+   * failure and stops calling the function, so that the server logs one error and not one per poll.
    */
   boolean hasCurrentLsn = true;
 
@@ -72,7 +74,10 @@ final class Session implements AutoCloseable {
     return backend;
   }
 
-  /** Runs a {@link Probe}, which is one query, and returns its failure as a reading instead of throwing. */
+  /**
+   * Runs a {@link Probe}, which is one query, and returns its failure as a reading instead of
+   * throwing.
+   */
   <T> Reading<T> ask(Probe<T> probe) {
     return ask(probe, "pg_monitor");
   }
@@ -89,7 +94,8 @@ final class Session implements AutoCloseable {
       return Reading.known(probe.read(this));
     } catch (SQLException failure) {
       return SqlState.reading(failure, privilege);
-    } catch (RuntimeException unexpected) { // For example, a newer server returned an unknown value.
+    } catch (
+        RuntimeException unexpected) { // For example, a newer server returned an unknown value.
       return Reading.unknown(Reason.FAILED, "unexpected result: " + unexpected);
     }
   }

@@ -74,7 +74,8 @@ final class SlotRow {
       return Reading.unknown(Reason.NOT_APPLICABLE, "the slot is inactive");
     }
     String state = row.textOrNull("state");
-    // The state is null if the walsender belongs to another role and is therefore hidden, or if the slot is read through SQL functions.
+    // The state is null if the walsender belongs to another role and is therefore hidden, or if the
+    // slot is read through SQL functions.
     if (state == null) {
       return Reading.unknown(Reason.MISSING_PRIVILEGE, "pg_read_all_stats");
     }

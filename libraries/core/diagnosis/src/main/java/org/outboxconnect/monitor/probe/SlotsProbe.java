@@ -14,9 +14,13 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * distances between them are consistent. Works on primary and standby with no privilege; without
  * {@code pg_read_all_stats} the server leaves the walsenders out.
  *
- * <p>The <em>head</em> is the server's end of WAL. On a standby, it is the received or the replayed position, whichever is greater. The received position alone is not enough, because it is unknown if the standby does not stream WAL, and can be behind the replayed position just after the standby has started.
+ * <p>The <em>head</em> is the server's end of WAL. On a standby, it is the received or the replayed
+ * position, whichever is greater. The received position alone is not enough, because it is unknown
+ * if the standby does not stream WAL, and can be behind the replayed position just after the
+ * standby has started.
  *
- * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled. The position of the last checkpoint is then used as the head.
+ * <p>On Amazon Aurora, {@code pg_current_wal_lsn()} fails unless logical replication is enabled.
+ * The position of the last checkpoint is then used as the head.
  */
 final class SlotsProbe implements Probe<PositionedSlots> {
 
@@ -28,7 +32,8 @@ final class SlotsProbe implements Probe<PositionedSlots> {
           new GatedColumn("two_phase", "bool", Map.of(140000, "sl.two_phase")),
           new GatedColumn(
               "two_phase_at", "numeric", Map.of(180000, "sl.two_phase_at - '0/0'::pg_lsn")),
-          // This column is read only from PostgreSQL 17 on. PostgreSQL 16 has it too, but sets it after any invalidation, not only after a recovery conflict.
+          // This column is read only from PostgreSQL 17 on. PostgreSQL 16 has it too, but sets it
+          // after any invalidation, not only after a recovery conflict.
           new GatedColumn("conflicting", "bool", Map.of(170000, "sl.conflicting")),
           new GatedColumn(
               "inactive_age",
@@ -44,7 +49,8 @@ final class SlotsProbe implements Probe<PositionedSlots> {
               "failover_replayed",
               "bool",
               Map.of(170000, "snd.replay_lsn >= (SELECT min(restart_lsn)" + FAILOVER_SLOTS + ")")),
-          // A slot counts as a synced copy only on a standby. PostgreSQL's column stays true after a promotion, although the slot is then no longer a copy of the primary's slot.
+          // A slot counts as a synced copy only on a standby. PostgreSQL's column stays true after
+          // a promotion, although the slot is then no longer a copy of the primary's slot.
           new GatedColumn("synced", "bool", Map.of(170000, "sl.synced AND pos.standby")));
 
   private static final String QUERY =

@@ -8,7 +8,9 @@ import org.outboxconnect.monitor.sample.Discovery;
 import org.outboxconnect.monitor.sample.StandaloneTable;
 
 /**
- * Finds the tables that can belong to a one-table setup. It reads only catalogs and statistics, and so needs no privilege on those tables. After a failed read, it returns the tables that it found before, so that the failure does not make a firing alert look resolved. Not thread-safe.
+ * Finds the tables that can belong to a one-table setup. It reads only catalogs and statistics, and
+ * so needs no privilege on those tables. After a failed read, it returns the tables that it found
+ * before, so that the failure does not make a firing alert look resolved. Not thread-safe.
  */
 final class StandaloneTableProbe {
   /**

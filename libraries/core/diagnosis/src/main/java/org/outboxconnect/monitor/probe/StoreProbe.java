@@ -25,8 +25,8 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Samples a database other than PostgreSQL. Such a database can have polled outboxes and an inbox, but has no slots. Not
- * thread-safe.
+ * Samples a database other than PostgreSQL. Such a database can have polled outboxes and an inbox,
+ * but has no slots. Not thread-safe.
  */
 final class StoreProbe implements AutoCloseable {
 
@@ -89,7 +89,9 @@ final class StoreProbe implements AutoCloseable {
     return admin;
   }
 
-  /** Returns the database's name, which the monitor's metrics show in their {@code schema} label. */
+  /**
+   * Returns the database's name, which the monitor's metrics show in their {@code schema} label.
+   */
   private String schema() {
     return server.toString().replaceFirst(".*[/:]", "");
   }

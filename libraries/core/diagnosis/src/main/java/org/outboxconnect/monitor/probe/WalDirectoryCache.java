@@ -8,8 +8,8 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
- * Measures the WAL directory at an interval, because that costs more than all other queries of a poll, and
- * returns the cached result in between. Not thread-safe.
+ * Measures the WAL directory at an interval, because that costs more than all other queries of a
+ * poll, and returns the cached result in between. Not thread-safe.
  */
 final class WalDirectoryCache {
 
@@ -31,7 +31,8 @@ final class WalDirectoryCache {
     }
     Reading<WalDirectory> found = session.ask(ServerProbes::walDirectory);
     boolean failed = found.whyUnknown().filter(Reason.FAILED::equals).isPresent();
-    // An error is retried at the next poll. A missing privilege or a timeout is cached like a result, so that it is not retried before the interval has passed.
+    // An error is retried at the next poll. A missing privilege or a timeout is cached like a
+    // result, so that it is not retried before the interval has passed.
     last = failed ? null : found;
     taken = now;
     return found;
@@ -42,7 +43,9 @@ final class WalDirectoryCache {
   }
 
   /**
-   * Discards the cached result when the connection is closed, because the next connection may reach another server. Reconnecting does not trigger a new measurement, so the size stays unknown until the interval has passed.
+   * Discards the cached result when the connection is closed, because the next connection may reach
+   * another server. Reconnecting does not trigger a new measurement, so the size stays unknown
+   * until the interval has passed.
    */
   void forget() {
     if (last != null) {

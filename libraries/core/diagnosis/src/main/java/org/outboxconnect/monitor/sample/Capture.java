@@ -86,7 +86,8 @@ public record Capture(Map<String, String> settings) {
   }
 
   /**
-   * Returns the key if its value matches the predicate. It ignores a value that refers to a config provider, because only the Kafka Connect worker can resolve that.
+   * Returns the key if its value matches the predicate. It ignores a value that refers to a config
+   * provider, because only the Kafka Connect worker can resolve that.
    */
   private Optional<String> where(String key, Predicate<String> excludes) {
     String value = settings.getOrDefault(key, "").strip();

@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param state the state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
  * @param committed the offset that Connect has stored, up to which the slot may be confirmed; null
- *     if unknown, or if the JDBC driver confirms positions to the slot by itself ({@code lsn.flush.mode}), in which case the
- *     slot may legitimately be ahead
+ *     if unknown, or if the JDBC driver confirms positions to the slot by itself ({@code
+ *     lsn.flush.mode}), in which case the slot may legitimately be ahead
  * @param rivals other connectors that name the same slot
- * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null for the connectors of Outbox Connect, and if unknown
+ * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null
+ *     for the connectors of Outbox Connect, and if unknown
  * @param url the worker that answered, without a login; null if unknown
- * @param failure why the connector or a task has failed, in a text that contains no event payload; null if unknown
+ * @param failure why the connector or a task has failed, in a text that contains no event payload;
+ *     null if unknown
  */
 public record ConnectSample(
     String connector,
@@ -36,7 +38,9 @@ public record ConnectSample(
   public static final String RUNNING = "RUNNING";
 
   /**
-   * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't answer. After a worker has left the group, Connect still reports its tasks as running until they are given to another worker.
+   * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't
+   * answer. After a worker has left the group, Connect still reports its tasks as running until
+   * they are given to another worker.
    */
   public static final String UNKNOWN = "UNKNOWN";
 
@@ -107,7 +111,8 @@ public record ConnectSample(
   }
 
   /**
-   * Returns a copy without the offset. Use it if this sample is older than the sample of the slot, because the offset then cannot be compared with the slot's position.
+   * Returns a copy without the offset. Use it if this sample is older than the sample of the slot,
+   * because the offset then cannot be compared with the slot's position.
    */
   public ConnectSample withoutCommitted() {
     return new ConnectSample(connector, state, tasks, null, rivals, capture, url, failure);

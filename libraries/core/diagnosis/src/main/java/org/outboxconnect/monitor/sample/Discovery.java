@@ -10,7 +10,8 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * @param installed whether it has the outbox schema, in any version
  * @param outboxes the number of rows in {@code outbox_status}, or why they were not read
  * @param deadLetters one entry for each consumer that has dead letters
- * @param elsewhere the name of another database on the server that has a slot with "outbox" in its name. It is set only if this database has no outbox or inbox
+ * @param elsewhere the name of another database on the server that has a slot with "outbox" in its
+ *     name. It is set only if this database has no outbox or inbox
  * @param standaloneTables the tables that can belong to a one-table setup
  */
 public record Discovery(

@@ -10,9 +10,11 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * One outbox at one moment.
  *
  * @param watch which outbox it is
- * @param publication whether the outbox's publication exists, includes its table and publishes inserts
+ * @param publication whether the outbox's publication exists, includes its table and publishes
+ *     inserts
  * @param statistics what the server counts for its table
- * @param waiting rows that wait for the relay. In a write mode that normally leaves no rows in the table, these are the fallback rows
+ * @param waiting rows that wait for the relay. In a write mode that normally leaves no rows in the
+ *     table, these are the fallback rows
  * @param status its last known row of {@code outbox_status}; null if it has none
  */
 public record OutboxSample(
@@ -40,7 +42,10 @@ public record OutboxSample(
     return watch.mode() == OutboxMode.ONE_TABLE;
   }
 
-  /** Whether the outbox's slots must exist even if the monitor's setting {@code slots.expected} does not list them. */
+  /**
+   * Whether the outbox's slots must exist even if the monitor's setting {@code slots.expected} does
+   * not list them.
+   */
   public boolean needsItsSlots() {
     return status != null || isOneTable();
   }
@@ -69,7 +74,9 @@ public record OutboxSample(
    */
   public Optional<WaitingRows> kept() {
     return switch (watch.mode()) {
-      // Normally every row without published_at is a fallback row. While events are held, use the count from outbox_status instead, because the retained row of a held event has no published_at either.
+      // Normally every row without published_at is a fallback row. While events are held, use the
+      // count from outbox_status instead, because the retained row of a held event has no
+      // published_at either.
       case TRANSIENT, WAL_MESSAGE ->
           status != null && status.holdsEvents() ? Optional.of(status.fallback()) : waiting.value();
       case RETAINED, CDC -> Optional.ofNullable(status).map(RelayStatus::fallback);

@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 import java.util.Optional;
 
 /**
- * The result of one of the monitor's queries, which are called probes: a value, or the reason why there is none. A missing value never counts
- * as healthy.
+ * The result of one of the monitor's queries, which are called probes: a value, or the reason why
+ * there is none. A missing value never counts as healthy.
  *
  * @param <T> type of the value; immutable
  */

@@ -14,18 +14,22 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * @param slots the slot of each shard
  * @param messages whether writers emit logical decoding messages
  * @param maxEventAge an upper bound on the age of undelivered events; null if unknown
- * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events that wait behind them still count. Null if unknown
+ * @param relayDelay like {@code maxEventAge}, but ignoring fallback rows and parked events. Events
+ *     that wait behind them still count. Null if unknown
  * @param heartbeatAge the age of the newest heartbeat; null if there is none
  * @param fallback events that stayed in the table because no working slot existed
  * @param parked events that the relay has stopped retrying
  * @param errors what the relay failed to publish
- * @param quarantined the number of events quarantined since an operator last acknowledged the quarantined events
+ * @param quarantined the number of events quarantined since an operator last acknowledged the
+ *     quarantined events
  * @param problem what needs an operator, and what to do; null if nothing does
  * @param possibleGap why events may have been lost; null if none were
  * @param problemCode the kind of problem; null if there is none, or if the kind is unknown
  * @param instances the polling relays that hold its buckets, each with the number of its buckets
- * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code outbox_monitor_shop}; empty if the names have no suffix
- * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that could not be ruled out yet because of a backlog. It needs no action. Null if there is none
+ * @param roleSuffix the suffix of the installation's role names, such as {@code _shop} in {@code
+ *     outbox_monitor_shop}; empty if the names have no suffix
+ * @param unfinishedCheck the code of a problem, such as {@code rows_missed}, that could not be
+ *     ruled out yet because of a backlog. It needs no action. Null if there is none
  */
 public record RelayStatus(
     String home,
@@ -208,7 +212,10 @@ public record RelayStatus(
         && new OutboxProblem(problemCode, problem).isAboutTopic();
   }
 
-  /** Whether the relay has read events from the slot but has parked or held them. If so, the outbox's delay does not show how far the slot is behind. */
+  /**
+   * Whether the relay has read events from the slot but has parked or held them. If so, the
+   * outbox's delay does not show how far the slot is behind.
+   */
   public boolean holdsEvents() {
     return !isPolling()
         && (parked.count() > 0 || waitsForTopic() || "held_stranded".equals(problemCode));

@@ -56,11 +56,14 @@ public record SlotSample(
    * @param restart first WAL that it needs; null if it never reserved any, or lost it
    * @param confirmed the LSN that its consumer has confirmed; null if physical
    * @param xminAge age of the oldest row version kept, in transactions; null if none
-   * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot still shows an age, although it keeps no row versions.
-   * @param catalogXmin the slot's catalog_xmin, the transaction ID whose age is {@code catalogXminAge}; null if the slot has none
-   * @param failoverXminAge the greatest age of a catalog_xmin among all failover slots of the server, including
-   *     those that are not watched; null if there is none
-   * @param failoverReplayed whether the standby that uses this physical slot has replayed the WAL up to the oldest restart_lsn of the failover slots; null if unknown
+   * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot
+   *     still shows an age, although it keeps no row versions.
+   * @param catalogXmin the slot's catalog_xmin, the transaction ID whose age is {@code
+   *     catalogXminAge}; null if the slot has none
+   * @param failoverXminAge the greatest age of a catalog_xmin among all failover slots of the
+   *     server, including those that are not watched; null if there is none
+   * @param failoverReplayed whether the standby that uses this physical slot has replayed the WAL
+   *     up to the oldest restart_lsn of the failover slots; null if unknown
    */
   public record Holds(
       @Nullable Lsn restart,
@@ -71,7 +74,10 @@ public record SlotSample(
       @Nullable Long failoverXminAge,
       @Nullable Boolean failoverReplayed) {
 
-    /** Creates an instance whose last three components are null. They serve only to show whether a standby has a copy of a slot. */
+    /**
+     * Creates an instance whose last three components are null. They serve only to show whether a
+     * standby has a copy of a slot.
+     */
     public Holds(
         @Nullable Lsn restart,
         @Nullable Lsn confirmed,
@@ -85,9 +91,14 @@ public record SlotSample(
    * Whether a slot's WAL is at risk of removal.
    *
    * @param status null if the slot never reserved WAL
-   * @param safeBytes how much more WAL can be written before the slot is lost; negative once the next checkpoint can remove WAL that the slot needs; null if {@code max_slot_wal_keep_size} is not set or the slot is lost. The server reports a number even for a slot that never reserved WAL, but that number means nothing.
-   * @param invalidationReason why the slot was invalidated; null if the slot is valid, and before PostgreSQL 17
-   * @param conflicting whether a recovery conflict on a standby invalidated it; null for a physical slot, and before PostgreSQL 17
+   * @param safeBytes how much more WAL can be written before the slot is lost; negative once the
+   *     next checkpoint can remove WAL that the slot needs; null if {@code max_slot_wal_keep_size}
+   *     is not set or the slot is lost. The server reports a number even for a slot that never
+   *     reserved WAL, but that number means nothing.
+   * @param invalidationReason why the slot was invalidated; null if the slot is valid, and before
+   *     PostgreSQL 17
+   * @param conflicting whether a recovery conflict on a standby invalidated it; null for a physical
+   *     slot, and before PostgreSQL 17
    */
   public record Wal(
       @Nullable WalStatus status,

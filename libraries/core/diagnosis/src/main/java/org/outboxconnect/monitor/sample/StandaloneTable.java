@@ -13,7 +13,8 @@ import org.outboxconnect.monitor.watch.OutboxWatch;
  * @param schema its schema, without quotes
  * @param table its name, without quotes
  * @param statistics what the server counts for it
- * @param publications for each publication of the database, whether it includes this table and publishes inserts
+ * @param publications for each publication of the database, whether it includes this table and
+ *     publishes inserts
  * @param ownPublications the names of the publications that list this table and no other
  */
 public record StandaloneTable(

@@ -7,7 +7,8 @@ import java.time.Duration;
  *
  * @param count how many; more than {@link #LIMIT} are not counted
  * @param oldest age of the oldest; zero if there are none
- * @param estimated whether the count is an estimate taken from the view {@code outbox_status}; the limit does not apply to such an estimate
+ * @param estimated whether the count is an estimate taken from the view {@code outbox_status}; the
+ *     limit does not apply to such an estimate
  */
 public record WaitingRows(long count, Duration oldest, boolean estimated) {
 

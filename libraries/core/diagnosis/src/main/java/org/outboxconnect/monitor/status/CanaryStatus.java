@@ -5,16 +5,21 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one slot's canary. The canary writes test messages, and measures how long the slot's consumer takes to confirm them and, optionally, how long they take to arrive in Kafka.
+ * The state of one slot's canary. The canary writes test messages, and measures how long the slot's
+ * consumer takes to confirm them and, optionally, how long they take to arrive in Kafka.
  *
  * @param server name of the server
  * @param slot its slot
  * @param written when the newest message was written; null before the first one
  * @param confirmedAfter how long the newest confirmed message took; null before the first one
  * @param waiting how long the oldest unconfirmed message has waited; zero if none does
- * @param arrivedAfter the delivery time of the newest message that was seen in Kafka; null if no message was seen there
- * @param arrivalWaiting the age of the oldest message that has not been seen in Kafka; zero if there is no such message; null if the monitor does not read Kafka. It grows if the slot's consumer confirms messages without publishing them.
- * @param problem why a configured measurement is missing, as a sentence; null if no measurement is missing
+ * @param arrivedAfter the delivery time of the newest message that was seen in Kafka; null if no
+ *     message was seen there
+ * @param arrivalWaiting the age of the oldest message that has not been seen in Kafka; zero if
+ *     there is no such message; null if the monitor does not read Kafka. It grows if the slot's
+ *     consumer confirms messages without publishing them.
+ * @param problem why a configured measurement is missing, as a sentence; null if no measurement is
+ *     missing
  */
 public record CanaryStatus(
     String server,

@@ -13,7 +13,8 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param slot its slot; null for a polling connector
  * @param sample what was found, or why nothing was
  * @param restarts restarts of its tasks that the monitor asked for
- * @param absentAt the URL of a worker that does not list this connector; null unless the connector is known to be absent
+ * @param absentAt the URL of a worker that does not list this connector; null unless the connector
+ *     is known to be absent
  */
 public record ConnectorStatus(
     String cluster,
@@ -24,7 +25,10 @@ public record ConnectorStatus(
     long restarts,
     @Nullable String absentAt) {
 
-  /** The placeholder for the connector's name in a status that reports a problem with finding the connectors of a cluster. */
+  /**
+   * The placeholder for the connector's name in a status that reports a problem with finding the
+   * connectors of a cluster.
+   */
   public static final String UNIDENTIFIED = "(unidentified)";
 
   /** Creates the status of a connector that is not known to be absent. */

@@ -11,7 +11,10 @@ import org.outboxconnect.monitor.history.SlotPoint;
 import org.outboxconnect.monitor.sample.ServerIdentity;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 
-/** Reduces the reports about each slot to one. Slots belong to the whole server, so if the monitor polls several databases of one server, each poll reports the same slots. */
+/**
+ * Reduces the reports about each slot to one. Slots belong to the whole server, so if the monitor
+ * polls several databases of one server, each poll reports the same slots.
+ */
 final class DistinctSlots {
 
   /** Ranks the configured servers that report a slot. In a tie, the first one wins. */

@@ -7,7 +7,8 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.Severity;
 
 /**
- * Something that is wrong now. All of the monitor's outputs, such as its log and its status page, show the same findings.
+ * Something that is wrong now. All of the monitor's outputs, such as its log and its status page,
+ * show the same findings.
  *
  * @param subject what it is about
  * @param diagnosis what is wrong, and what to do
@@ -26,7 +27,9 @@ public record Finding(
   }
 
   /**
-   * The finding's name in output. For a slot it is the verdict's label, except in an alert about how close the slot is to a limit (its headroom). For such an alert, and for subjects other than a slot, it is the kind's label.
+   * The finding's name in output. For a slot it is the verdict's label, except in an alert about
+   * how close the slot is to a limit (its headroom). For such an alert, and for subjects other than
+   * a slot, it is the kind's label.
    */
   public String name() {
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();

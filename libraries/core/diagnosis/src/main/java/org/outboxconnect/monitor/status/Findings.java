@@ -83,7 +83,9 @@ final class Findings {
   private void addServer(ServerStatus server) {
     Look look = server.look();
     Subject subject = Subject.of(server.server());
-    // Report the server as unreachable once its last successful poll is too old. A server that has never answered has no such poll, so it is reported after the equivalent number of failed polls.
+    // Report the server as unreachable once its last successful poll is too old. A server that has
+    // never answered has no such poll, so it is reported after the equivalent number of failed
+    // polls.
     if (look == null
         ? server.failedPolls() >= ServerStatus.STALE_INTERVALS
         : server.isStale(status.at(), status.pollInterval())) {

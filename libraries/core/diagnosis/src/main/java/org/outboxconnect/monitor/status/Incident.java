@@ -38,8 +38,9 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Returns the finding with the actions of its cause, so that all alerts of one incident give the same advice. If any finding of the incident recommends a spill, that action is included too, because a spill helps regardless of why the slot has
-   * stalled.
+   * Returns the finding with the actions of its cause, so that all alerts of one incident give the
+   * same advice. If any finding of the incident recommends a spill, that action is included too,
+   * because a spill helps regardless of why the slot has stalled.
    */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
     Finding cause = causeOf(finding, all, status);

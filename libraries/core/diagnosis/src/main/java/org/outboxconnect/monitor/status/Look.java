@@ -18,7 +18,8 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
  * @param outboxes the status of each outbox of the database
  * @param writtenBytes WAL written while the monitor was polling; resets when the monitor restarts
  * @param took how long the poll took
- * @param commands formats the commands that findings recommend, with the address of the polled database
+ * @param commands formats the commands that findings recommend, with the address of the polled
+ *     database
  */
 public record Look(
     ServerSample sample,

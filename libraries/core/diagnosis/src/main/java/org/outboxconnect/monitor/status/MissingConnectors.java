@@ -14,7 +14,8 @@ import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
  * Finds the slots and polled outboxes that nothing reads, and whose connector Kafka Connect does
- * not have. Both conditions are required, because a connector that Connect does not have could also mean that the monitor was given a wrong name.
+ * not have. Both conditions are required, because a connector that Connect does not have could also
+ * mean that the monitor was given a wrong name.
  */
 final class MissingConnectors {
 
@@ -63,7 +64,9 @@ final class MissingConnectors {
   }
 
   /**
-   * Returns the slot's connector, or the polling connector if there is no slot, provided that Kafka Connect has none of the candidates. The candidates are the server's connectors with that slot, and its connectors whose slot and state are both unknown.
+   * Returns the slot's connector, or the polling connector if there is no slot, provided that Kafka
+   * Connect has none of the candidates. The candidates are the server's connectors with that slot,
+   * and its connectors whose slot and state are both unknown.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

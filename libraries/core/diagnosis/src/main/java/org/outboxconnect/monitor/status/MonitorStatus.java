@@ -41,13 +41,17 @@ public record MonitorStatus(
   }
 
   /**
-   * Each slot once, even if its server is monitored through several databases. The slot's status is taken from the database whose outbox the slot relays, or else from the first database.
+   * Each slot once, even if its server is monitored through several databases. The slot's status is
+   * taken from the database whose outbox the slot relays, or else from the first database.
    */
   public List<SlotStatus> slots() {
     return DistinctSlots.of(this);
   }
 
-  /** Everything that is wrong, most severe first. If a server has stopped answering, the findings of its last successful poll remain. */
+  /**
+   * Everything that is wrong, most severe first. If a server has stopped answering, the findings of
+   * its last successful poll remain.
+   */
   public List<Finding> findings() {
     return Findings.of(this);
   }

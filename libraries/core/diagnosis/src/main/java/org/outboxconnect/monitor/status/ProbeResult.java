@@ -12,14 +12,18 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.Surroundings;
 
 /**
- * The result of one probe, which is a query that the monitor runs on a server. A probe that reads one value per slot or outbox has failed if any of those values could not be read.
+ * The result of one probe, which is a query that the monitor runs on a server. A probe that reads
+ * one value per slot or outbox has failed if any of those values could not be read.
  *
  * @param probe the probe's name, in lower case
  * @param reading its result
  */
 public record ProbeResult(String probe, Reading<?> reading) {
 
-  /** Returns the result of each probe of a poll, in a fixed order. A probe that runs for each slot or outbox is omitted if there is none. */
+  /**
+   * Returns the result of each probe of a poll, in a fixed order. A probe that runs for each slot
+   * or outbox is omitted if there is none.
+   */
   public static List<ProbeResult> of(Look look) {
     ServerSample sample = look.sample();
     Surroundings around = sample.around();

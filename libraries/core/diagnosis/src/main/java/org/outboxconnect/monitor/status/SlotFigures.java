@@ -8,7 +8,8 @@ import org.outboxconnect.monitor.sample.SlotStatistics;
 import org.outboxconnect.monitor.verdict.Absence;
 
 /**
- * The figures that the monitor shows for one slot. A figure is null if it is unknown or the slot does not exist. A lost slot retains nothing, whatever positions it still shows.
+ * The figures that the monitor shows for one slot. A figure is null if it is unknown or the slot
+ * does not exist. A lost slot retains nothing, whatever positions it still shows.
  *
  * @param retainedBytes WAL that the server keeps for the slot
  * @param confirmedLagBytes WAL that could be decoded and isn't confirmed
@@ -16,9 +17,12 @@ import org.outboxconnect.monitor.verdict.Absence;
  *     open
  * @param safeBytes how much more WAL can be written before the server may remove what the slot
  *     needs; negative once the server may remove that WAL
- * @param silence the time since the consumer's last status update. The server computes this time, so it includes the skew between the server's and the consumer's clocks. If the monitor itself has seen no new update for longer, that longer time is used
+ * @param silence the time since the consumer's last status update. The server computes this time,
+ *     so it includes the skew between the server's and the consumer's clocks. If the monitor itself
+ *     has seen no new update for longer, that longer time is used
  * @param inactive how long the slot has been inactive, according to the server or the monitor
- * @param catalogXminAge the age, in transactions, of the oldest catalog row version that the slot retains
+ * @param catalogXminAge the age, in transactions, of the oldest catalog row version that the slot
+ *     retains
  * @param spilledBytes bytes written to disk to decode large transactions
  */
 public record SlotFigures(

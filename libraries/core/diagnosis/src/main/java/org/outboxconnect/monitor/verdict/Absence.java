@@ -28,8 +28,8 @@ public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
   }
 
   /**
-   * How long the consumer has been silent. A consumer that has never sent a status update counts as silent
-   * since it connected.
+   * How long the consumer has been silent. A consumer that has never sent a status update counts as
+   * silent since it connected.
    */
   private static Duration silence(WalSender sender, SlotHistory moves) {
     return sender.replyTime() == null ? moves.samePid() : longer(sender.replyAge(), moves.silent());

@@ -22,7 +22,8 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param expectations the slots that should be there
  * @param limits limits that the server cannot report
  * @param thresholds the thresholds of the rules
- * @param commands formats the commands that findings recommend, with the address of the server's database
+ * @param commands formats the commands that findings recommend, with the address of the server's
+ *     database
  */
 public record Assessor(
     Expectations expectations, Limits limits, Thresholds thresholds, Commands commands) {

@@ -13,7 +13,8 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Formats the commands that appear in an action, which is a step that a finding recommends to the operator. The commands contain the real addresses and names, but no logins.
+ * Formats the commands that appear in an action, which is a step that a finding recommends to the
+ * operator. The commands contain the real addresses and names, but no logins.
  *
  * @param database the database's URL; empty if unknown
  * @param connector the connector that the commands name; null if unknown
@@ -60,7 +61,10 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return outboxctl(command + " --outbox " + shellWord(outbox.table()) + schema(outbox));
   }
 
-  /** Returns the formatter that {@link OutboxProblem} uses for the commands in its advice on how to fix a problem. */
+  /**
+   * Returns the formatter that {@link OutboxProblem} uses for the commands in its advice on how to
+   * fix a problem.
+   */
   OutboxProblem.Command forRemedy(@Nullable RelayStatus outbox) {
     return new OutboxProblem.Command() {
       @Override
@@ -95,7 +99,8 @@ public record Commands(String database, @Nullable ConnectSample connector) {
 
   /**
    * Formats the {@code outboxctl install} command that recreates a deleted connector. If the
-   * connector's name is unknown, it uses the slot's name, because by default that command gives the connector and the slot the same name.
+   * connector's name is unknown, it uses the slot's name, because by default that command gives the
+   * connector and the slot the same name.
    */
   String install(RelayStatus outbox, @Nullable String name, String worker) {
     String known = name != null ? name : outbox.isPolling() ? null : outbox.slots().get(0);

@@ -76,7 +76,10 @@ public final class ConnectorRules {
         "If Strimzi or a pipeline deploys the connector, deploy it there instead");
   }
 
-  /** Diagnoses the faults that Kafka Connect's response alone reveals, without any data about the slot. */
+  /**
+   * Diagnoses the faults that Kafka Connect's response alone reveals, without any data about the
+   * slot.
+   */
   public static Optional<Diagnosis> state(Reading<ConnectSample> reading) {
     ConnectSample sample = reading.value().orElse(null);
     if (sample == null) {
@@ -133,7 +136,9 @@ public final class ConnectorRules {
    * was recreated.
    *
    * <p>A connector confirms only offsets that Connect has stored, so a slot beyond them was
-   * recreated, or the offsets were changed. Once the connector stores newer offsets, the slot is no longer ahead of them. From then on, only the reset of the slot's decoding statistics shows that it was recreated.
+   * recreated, or the offsets were changed. Once the connector stores newer offsets, the slot is no
+   * longer ahead of them. From then on, only the reset of the slot's decoding statistics shows that
+   * it was recreated.
    */
   static Optional<Judgement> gap(Situation now) {
     Duration ahead = now.history().aheadOfConnect();
@@ -167,7 +172,9 @@ public final class ConnectorRules {
   }
 
   /**
-   * Detects a connector whose offset is beyond the end of WAL. Debezium's PostgresConnector then discards every change below its offset, whereas OutboxCdcSource resumes from the slot's position.
+   * Detects a connector whose offset is beyond the end of WAL. Debezium's PostgresConnector then
+   * discards every change below its offset, whereas OutboxCdcSource resumes from the slot's
+   * position.
    */
   static Optional<Judgement> offsetBeyondWal(Situation now) {
     Optional<Duration> since = now.history().sinceOffsetBeyondWal();
@@ -199,7 +206,8 @@ public final class ConnectorRules {
   }
 
   /**
-   * Detects a connector whose settings filter out an outbox's events. The connector still confirms the WAL of those events, so the slot looks healthy.
+   * Detects a connector whose settings filter out an outbox's events. The connector still confirms
+   * the WAL of those events, so the slot looks healthy.
    */
   static Optional<Judgement> skipsOutbox(Situation now) {
     ConnectSample connector = now.connector().orElse(null);

@@ -15,7 +15,10 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 record Delay(Duration time, boolean includesFlush) {
 
   /**
-   * Returns the delay that {@code outbox_status} reports, if any. The connectors of Outbox Connect report their progress as soon as Kafka has acknowledged the events. Debezium's PostgresConnector only writes heartbeats, so its progress shows only when the slot advances. Its delay therefore includes the wait for Kafka Connect's next offset flush.
+   * Returns the delay that {@code outbox_status} reports, if any. The connectors of Outbox Connect
+   * report their progress as soon as Kafka has acknowledged the events. Debezium's
+   * PostgresConnector only writes heartbeats, so its progress shows only when the slot advances.
+   * Its delay therefore includes the wait for Kafka Connect's next offset flush.
    */
   static Optional<Delay> reported(OutboxSample outbox, Thresholds limits) {
     return outbox

@@ -16,7 +16,10 @@ record DelayRules(Duration delay, Severity severity, Commands commands) {
   static final String START_A_RELAY =
       "Start the application that relays the outbox, outboxctl relay, or the connector; if it is running, read its log";
 
-  /** Diagnoses a polled outbox that nothing polls. This needs its own rule, because while no events are written, the missing relay causes no delay. */
+  /**
+   * Diagnoses a polled outbox that nothing polls. This needs its own rule, because while no events
+   * are written, the missing relay causes no delay.
+   */
   static Optional<Diagnosis> noRelay(RelayStatus status) {
     return OutboxRules.when(
         status.isPolling() && status.instances().isEmpty(),

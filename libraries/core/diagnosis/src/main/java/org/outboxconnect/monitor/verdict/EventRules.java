@@ -71,7 +71,9 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
   }
 
   /**
-   * Diagnoses events that the relay holds because it cannot write to their topic. This is reported as PUBLISH_ERRORS. It is not reported as NEEDS_REPAIR, because the monitor would then present it as the cause of a failed or missing connector.
+   * Diagnoses events that the relay holds because it cannot write to their topic. This is reported
+   * as PUBLISH_ERRORS. It is not reported as NEEDS_REPAIR, because the monitor would then present
+   * it as the cause of a failed or missing connector.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =

@@ -48,7 +48,10 @@ public enum FindingKind {
   NO_RELAY("OutboxNoRelay"),
   STANDBY_BLOCKS_COMMITS("OutboxStandbyBlocksCommits");
 
-  /** The kinds of finding that stop the delivery of an outbox's events. Each kind can be the cause of the kinds after it in the list. */
+  /**
+   * The kinds of finding that stop the delivery of an outbox's events. Each kind can be the cause
+   * of the kinds after it in the list.
+   */
   private static final List<FindingKind> CAUSES_FIRST =
       List.of(
           SLOT_LOST,
@@ -98,7 +101,9 @@ public enum FindingKind {
   }
 
   /**
-   * Whether a finding of this kind can be the cause of a finding of the other kind about the same relay. Parked events never count as the effect of another finding, because they always need their own action. They also never count as the cause of a missing relay.
+   * Whether a finding of this kind can be the cause of a finding of the other kind about the same
+   * relay. Parked events never count as the effect of another finding, because they always need
+   * their own action. They also never count as the cause of a missing relay.
    */
   public boolean explains(FindingKind other) {
     return CAUSES_FIRST.contains(this)
@@ -118,7 +123,8 @@ public enum FindingKind {
   }
 
   /**
-   * The name of this condition in {@code outboxctl doctor}. It is the label with hyphens, unless a release has already published the condition under another name.
+   * The name of this condition in {@code outboxctl doctor}. It is the label with hyphens, unless a
+   * release has already published the condition under another name.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -139,7 +145,10 @@ public enum FindingKind {
     return this == STATUS_UNKNOWN || this == CONNECT_UNREACHABLE;
   }
 
-  /** Whether it is an alert about a slot's headroom, which is how close the slot is to a limit. Only the log and webhooks receive these alerts. */
+  /**
+   * Whether it is an alert about a slot's headroom, which is how close the slot is to a limit. Only
+   * the log and webhooks receive these alerts.
+   */
   public boolean isAboutHeadroom() {
     return this == SLOT_UNRESERVED || this == SLOT_EXHAUSTION || this == SLOT_TOO_SMALL;
   }

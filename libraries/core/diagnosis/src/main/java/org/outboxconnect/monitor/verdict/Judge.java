@@ -7,7 +7,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Applies the rules to a slot. It raises the severity of the results according to the time to exhaustion, which is the forecast time until the slot uses up its headroom and reaches a limit. */
+/**
+ * Applies the rules to a slot. It raises the severity of the results according to the time to
+ * exhaustion, which is the forecast time until the slot uses up its headroom and reaches a limit.
+ */
 final class Judge {
 
   /** Verdicts whose severity rises as headroom runs out. The others do not depend on headroom. */
@@ -40,8 +43,8 @@ final class Judge {
           SlotRules::unexpected);
 
   /**
-   * The movement rules, which explain why the slot does or does not advance. The rule with the most certain cause comes first. Only the
-   * first match applies.
+   * The movement rules, which explain why the slot does or does not advance. The rule with the most
+   * certain cause comes first. Only the first match applies.
    */
   private static final List<Function<Situation, Optional<Judgement>>> MOVEMENT =
       List.of(

@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param severity how much it matters
  * @param evidence the numbers that it rests on
  * @param cause the likely cause, as a sentence, which may begin with the impact on the events
- * @param actions what to do first, in order; at least three actions if the severity is {@link Severity#WARNING} or higher
+ * @param actions what to do first, in order; at least three actions if the severity is {@link
+ *     Severity#WARNING} or higher
  * @param kind selects the alert and the runbook; null if the slot is healthy
- * @param reason the cause without the impact. Another finding can quote it after stating its own impact
+ * @param reason the cause without the impact. Another finding can quote it after stating its own
+ *     impact
  */
 public record Judgement(
     Verdict verdict,

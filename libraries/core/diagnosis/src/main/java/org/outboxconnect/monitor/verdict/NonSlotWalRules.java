@@ -15,7 +15,9 @@ import org.outboxconnect.monitor.sample.WalDirectory;
 /**
  * Detects WAL growth that no slot causes: the archiver is failing, or the WAL directory is far
  * larger than slots and settings explain. There is no verdict for this, so it is reported as {@link
- * Verdict#UNKNOWN}, once per server. It is attached to the slot that an operator would suspect: the slot that retains the most WAL. Slots that the configuration lists as expected take precedence over all others.
+ * Verdict#UNKNOWN}, once per server. It is attached to the slot that an operator would suspect: the
+ * slot that retains the most WAL. Slots that the configuration lists as expected take precedence
+ * over all others.
  */
 final class NonSlotWalRules {
 

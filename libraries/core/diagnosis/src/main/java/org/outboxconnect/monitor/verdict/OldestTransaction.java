@@ -13,8 +13,8 @@ final class OldestTransaction {
   private OldestTransaction() {}
 
   /**
-   * Returns the oldest transaction, which may be open in a session or be a prepared transaction; empty if none exists or none
-   * is visible.
+   * Returns the oldest transaction, which may be open in a session or be a prepared transaction;
+   * empty if none exists or none is visible.
    */
   static Optional<Oldest> of(Surroundings around) {
     return Stream.of(around.writers(), around.prepared())
@@ -24,7 +24,10 @@ final class OldestTransaction {
         .max(Comparator.comparing(Oldest::age));
   }
 
-  /** Describes the transaction for a message. The text gives its session, or its name if it is a prepared transaction, followed by its database if it has one. */
+  /**
+   * Describes the transaction for a message. The text gives its session, or its name if it is a
+   * prepared transaction, followed by its database if it has one.
+   */
   static String named(Oldest oldest) {
     String database = oldest.database();
     return database == null

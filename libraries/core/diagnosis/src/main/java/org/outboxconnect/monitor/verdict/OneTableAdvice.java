@@ -5,8 +5,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts the advice of a finding to the one-table setup, by replacing the recommended actions that need the full installation. The one-table setup has no SQL functions,
- * fallback rows or safety copies, and {@code outboxctl} cannot repair it.
+ * Adapts the advice of a finding to the one-table setup, by replacing the recommended actions that
+ * need the full installation. The one-table setup has no SQL functions, fallback rows or safety
+ * copies, and {@code outboxctl} cannot repair it.
  *
  * @param commands writes the commands for the slot's connector
  */

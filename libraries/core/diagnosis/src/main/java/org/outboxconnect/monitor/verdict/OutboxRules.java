@@ -24,11 +24,13 @@ import org.outboxconnect.schema.internal.OutboxProblem;
  * Diagnoses one outbox.
  *
  * @param outbox what the poll found
- * @param estimate the age of its oldest undelivered event, as {@code Unpublished.oldest} computes it; null if unknown
+ * @param estimate the age of its oldest undelivered event, as {@code Unpublished.oldest} computes
+ *     it; null if unknown
  * @param slots the slots that relay it
  * @param limits the thresholds
  * @param connector the connector that relays it; null if it is unknown or there are several
- * @param commands formats the commands that diagnoses recommend, with the addresses of its database and connector
+ * @param commands formats the commands that diagnoses recommend, with the addresses of its database
+ *     and connector
  */
 public record OutboxRules(
     OutboxSample outbox,
@@ -88,7 +90,11 @@ public record OutboxRules(
     return summarize(diagnoses());
   }
 
-  /** Returns the summary to show while {@code outbox_status} is unreadable. If the last known status had diagnoses, the most severe one is still shown. If it had none, the summary says that the state is unknown. */
+  /**
+   * Returns the summary to show while {@code outbox_status} is unreadable. If the last known status
+   * had diagnoses, the most severe one is still shown. If it had none, the summary says that the
+   * state is unknown.
+   */
   public Lateness outdatedSummary() {
     return diagnoses().isEmpty()
         ? new Lateness(
@@ -112,7 +118,8 @@ public record OutboxRules(
   }
 
   private Optional<Delay> delay() {
-    // Ignore the estimate if it is the age of the oldest fallback row, because fallback rows have their own diagnosis.
+    // Ignore the estimate if it is the age of the oldest fallback row, because fallback rows have
+    // their own diagnosis.
     Optional<Delay> estimated =
         Optional.ofNullable(estimate)
             .filter(age -> outbox.kept().filter(rows -> rows.oldest().equals(age)).isEmpty())
@@ -130,8 +137,8 @@ public record OutboxRules(
 
   /**
    * How long a slot with unconfirmed WAL has had no connector; empty if heartbeats report the
-   * relay's progress. In the one-table setup, a slot without a connector counts even if it shows no lag, because one event can be too
-   * small to count as lag.
+   * relay's progress. In the one-table setup, a slot without a connector counts even if it shows no
+   * lag, because one event can be too small to count as lag.
    */
   private Optional<Duration> disconnected() {
     return outbox.progress().isPresent()
@@ -232,11 +239,14 @@ public record OutboxRules(
 
   private Optional<Diagnosis> problem(RelayStatus status, boolean late) {
     OutboxProblem problem = problemOf(status);
-    if (problem == null || status.waitsForTopic()) { // EventRules reports events that wait for their topic.
+    if (problem == null
+        || status.waitsForTopic()) { // EventRules reports events that wait for their topic.
       return Optional.empty();
     }
 
-    // An older polling connector does not register, so the database wrongly expects a slot for its outbox. A problem that calls for slot recovery is therefore not reported if the outbox may have such a connector and its events are on time.
+    // An older polling connector does not register, so the database wrongly expects a slot for its
+    // outbox. A problem that calls for slot recovery is therefore not reported if the outbox may
+    // have such a connector and its events are on time.
     boolean maybePolled =
         outbox.watch().slot() == null && status.relay().equals("unknown") && !late;
     boolean reportedForSlot =

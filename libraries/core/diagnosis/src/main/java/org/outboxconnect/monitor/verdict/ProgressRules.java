@@ -8,7 +8,10 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.monitor.history.ServerHistory;
 import org.outboxconnect.monitor.sample.OpenTransactions.Oldest;
 
-/** The monitor's rules that explain why a slot retains WAL although it is being read. This class also gives the verdicts for a healthy slot. */
+/**
+ * The monitor's rules that explain why a slot retains WAL although it is being read. This class
+ * also gives the verdicts for a healthy slot.
+ */
 final class ProgressRules {
 
   static final String CREATE_SLOTS_FIRST =
@@ -68,8 +71,9 @@ final class ProgressRules {
   }
 
   /**
-   * Detects an open write transaction that pins WAL, which means that the slot must retain WAL that is already confirmed: {@code confirmed_flush_lsn} advances but
-   * {@code restart_lsn} does not. Read-only transactions pin nothing.
+   * Detects an open write transaction that pins WAL, which means that the slot must retain WAL that
+   * is already confirmed: {@code confirmed_flush_lsn} advances but {@code restart_lsn} does not.
+   * Read-only transactions pin nothing.
    */
   static Optional<Judgement> transactionPinned(Situation now) {
     Duration flat = now.history().restartFlat();
@@ -142,7 +146,9 @@ final class ProgressRules {
   }
 
   /**
-   * Detects a slot whose reader is falling behind, when no more specific rule applies. If late events are the only symptom, the severity is only INFO, because late events have their own alert.
+   * Detects a slot whose reader is falling behind, when no more specific rule applies. If late
+   * events are the only symptom, the severity is only INFO, because late events have their own
+   * alert.
    */
   static Optional<Judgement> lagging(Situation now) {
     boolean growing =

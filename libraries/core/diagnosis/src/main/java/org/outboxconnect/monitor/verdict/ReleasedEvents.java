@@ -8,8 +8,9 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Suppresses the finding about late events for one poll after parked events were released, which means that the relay may retry them. A parked
- * event is already old when it is released, so the relay gets one poll to publish it.
+ * Suppresses the finding about late events for one poll after parked events were released, which
+ * means that the relay may retry them. A parked event is already old when it is released, so the
+ * relay gets one poll to publish it.
  */
 public final class ReleasedEvents {
 
@@ -18,7 +19,11 @@ public final class ReleasedEvents {
   /** Starts without a previous poll. */
   public ReleasedEvents() {}
 
-  /** Returns the diagnoses, omitting the one about late events if the previous poll found no late events and the number of parked events has fallen since. Call this method once for each poll of an outbox. */
+  /**
+   * Returns the diagnoses, omitting the one about late events if the previous poll found no late
+   * events and the number of parked events has fallen since. Call this method once for each poll of
+   * an outbox.
+   */
   public List<Diagnosis> without(OutboxSample outbox, List<Diagnosis> diagnoses) {
     Predicate<Diagnosis> late = each -> each.kind() == FindingKind.OLDEST_UNPUBLISHED_TOO_OLD;
     long parked = outbox.progress().map(status -> status.parked().count()).orElse(0L);

@@ -42,7 +42,9 @@ public final class ServerRules {
       @Nullable String since, @Nullable Reading<?> failure, boolean isOneTable) {
     if (failure instanceof Reading.Unknown<?> unknown
         && unknown.reason() == Reading.Reason.NOT_REPLICATING) {
-      // The server answers, but report it as SERVER_UNREACHABLE anyway, for two reasons. That kind of finding pages the person on call. And while that finding lasts, the server's other alerts, which the monitor cannot check at the moment, keep firing.
+      // The server answers, but report it as SERVER_UNREACHABLE anyway, for two reasons. That kind
+      // of finding pages the person on call. And while that finding lasts, the server's other
+      // alerts, which the monitor cannot check at the moment, keep firing.
       return Diagnosis.of(
           SERVER_UNREACHABLE,
           Severity.CRITICAL,
@@ -67,7 +69,8 @@ public final class ServerRules {
   /**
    * Reports that the monitor cannot see a database's outboxes or dead letters, and why.
    *
-   * @param isCovered whether the monitor already watches outboxes of this database, or this server is a standby and the monitor also watches a primary
+   * @param isCovered whether the monitor already watches outboxes of this database, or this server
+   *     is a standby and the monitor also watches a primary
    * @param seesOutbox whether the monitor watches any outbox on any server
    */
   public static Optional<Diagnosis> unknown(

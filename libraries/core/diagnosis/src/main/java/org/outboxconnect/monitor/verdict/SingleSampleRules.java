@@ -25,7 +25,9 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Reports a slot that no connector reads. In one sample, a connector that is only restarting looks the same, so the slot is reported only if the outbox's events are also late. That condition does not apply to the one-table setup, which has no heartbeats that show a delay.
+   * Reports a slot that no connector reads. In one sample, a connector that is only restarting
+   * looks the same, so the slot is reported only if the outbox's events are also late. That
+   * condition does not apply to the one-table setup, which has no heartbeats that show a delay.
    */
   private static Optional<Diagnosis> unread(
       ServerSample sample, SlotSample slot, Thresholds limits) {
@@ -43,7 +45,10 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Reports the oldest open write transaction as the reason why WAL accumulates, if two conditions hold. First, the slot still retains more than one segment of WAL that its connector has already confirmed. Second, the transaction is old, or the slot is near the limit of the WAL that it may retain.
+   * Reports the oldest open write transaction as the reason why WAL accumulates, if two conditions
+   * hold. First, the slot still retains more than one segment of WAL that its connector has already
+   * confirmed. Second, the transaction is old, or the slot is near the limit of the WAL that it may
+   * retain.
    */
   private static Optional<Diagnosis> transaction(
       ServerSample sample, SlotSample slot, Thresholds limits) {
@@ -68,7 +73,9 @@ public final class SingleSampleRules {
   }
 
   /**
-   * Whether the WAL that the transaction pins has used more than half of the slot's limit, or would reach the limit soon at its average rate of growth. That rate is ignored for a young transaction: a slot releases WAL in steps, so the rate over a short time means nothing.
+   * Whether the WAL that the transaction pins has used more than half of the slot's limit, or would
+   * reach the limit soon at its average rate of growth. That rate is ignored for a young
+   * transaction: a slot releases WAL in steps, so the rate over a short time means nothing.
    */
   private static boolean isLimitNear(long pinned, long headroom, Duration age, Thresholds limits) {
     if (pinned > headroom) {

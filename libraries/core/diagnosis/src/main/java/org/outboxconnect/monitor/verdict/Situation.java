@@ -33,7 +33,8 @@ import org.outboxconnect.monitor.watch.Expectations;
  * @param stuck whether the slot is failing to catch up
  * @param limits the thresholds of the rules
  * @param expectations the slots that should be there
- * @param commands formats the commands that the advice recommends, for the slot's database and connector
+ * @param commands formats the commands that the advice recommends, for the slot's database and
+ *     connector
  */
 record Situation(
     ServerSample server,
@@ -86,7 +87,8 @@ record Situation(
   }
 
   /**
-   * Whether the slot belongs to a one-table setup whose connector writes heartbeats. These heartbeats exist only in the WAL, and a working connector keeps confirming them.
+   * Whether the slot belongs to a one-table setup whose connector writes heartbeats. These
+   * heartbeats exist only in the WAL, and a working connector keeps confirming them.
    */
   boolean hasOneTableHeartbeats() {
     return isOneTable()
@@ -115,7 +117,8 @@ record Situation(
   }
 
   /**
-   * Whether WAL has been unconfirmed for too long while the connector was running. A short time is normal, because the connector confirms WAL only when Kafka Connect flushes its offsets.
+   * Whether WAL has been unconfirmed for too long while the connector was running. A short time is
+   * normal, because the connector confirms WAL only when Kafka Connect flushes its offsets.
    */
   boolean isUnconfirmed() {
     return reached(history.unconfirmed(), limits.confirmFlat()) && !hasJustResumed();
@@ -134,7 +137,9 @@ record Situation(
   }
 
   /**
-   * Returns the status of an outbox that OutboxCdcSource relays through this slot; empty if there is none. A spill is possible only for such an outbox, because no other connector sends spilled events.
+   * Returns the status of an outbox that OutboxCdcSource relays through this slot; empty if there
+   * is none. A spill is possible only for such an outbox, because no other connector sends spilled
+   * events.
    */
   Optional<RelayStatus> cdcOutbox() {
     return outboxes().stream()
@@ -144,7 +149,9 @@ record Situation(
   }
 
   /**
-   * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot past that offset. If anything else had moved the slot, the outbox's status would report a possible gap, so this is true only if it reports none.
+   * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot
+   * past that offset. If anything else had moved the slot, the outbox's status would report a
+   * possible gap, so this is true only if it reports none.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -156,7 +163,8 @@ record Situation(
 
   /**
    * Whether heartbeats show that this slot's events are late. A sharded outbox reports the delay of
-   * its slowest shard, which may use another slot. The delay of such an outbox therefore counts only while this slot is inactive.
+   * its slowest shard, which may use another slot. The delay of such an outbox therefore counts
+   * only while this slot is inactive.
    */
   boolean isLate() {
     return outboxes().stream()
@@ -208,7 +216,11 @@ record Situation(
     return Optional.ofNullable(server.connectors().get(slot.name()));
   }
 
-  /** Returns how long a slot must stand still to count as stuck. The time is shorter if the outage budget is small. That budget is how long the slot's consumer may be down before the slot reaches its WAL limit. */
+  /**
+   * Returns how long a slot must stand still to count as stuck. The time is shorter if the outage
+   * budget is small. That budget is how long the slot's consumer may be down before the slot
+   * reaches its WAL limit.
+   */
   static Duration trendWindow(Thresholds limits, Forecast forecast) {
     Double budget = forecast.outageBudgetSeconds();
     if (budget == null || budget / 2 >= limits.trendWindow().toSeconds()) {
@@ -231,7 +243,10 @@ record Situation(
     return isActive() && slot.sender().isHidden();
   }
 
-  /** Starts a judgement, which is a rule's result, with the two numbers that every judgement reports: the retained WAL and the unconfirmed WAL. */
+  /**
+   * Starts a judgement, which is a rule's result, with the two numbers that every judgement
+   * reports: the retained WAL and the unconfirmed WAL.
+   */
   Judgement.Draft draft(FindingKind kind, Severity severity) {
     return withDistances(Judgement.of(kind, severity));
   }

@@ -21,7 +21,8 @@ import org.outboxconnect.monitor.sample.SlotSample;
  * @param lag age of the WAL that its consumer hasn't confirmed; null if unknown
  * @param headroom how much more WAL the slot can retain; null if the slot isn't there
  * @param forecast how long the headroom will last; null if the slot isn't there
- * @param judgements what the monitor's rules have concluded about the slot, most severe first; never empty
+ * @param judgements what the monitor's rules have concluded about the slot, most severe first;
+ *     never empty
  */
 public record SlotAssessment(
     String slot,

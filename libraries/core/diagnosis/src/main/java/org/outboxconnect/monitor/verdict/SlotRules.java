@@ -29,7 +29,10 @@ final class SlotRules {
 
   private SlotRules() {}
 
-  /** Detects a lost slot. A lost slot has no WAL positions, so a rule that computed its lag from those positions would find it healthy. */
+  /**
+   * Detects a lost slot. A lost slot has no WAL positions, so a rule that computed its lag from
+   * those positions would find it healthy.
+   */
   static Optional<Judgement> lost(Situation now) {
     if (!now.slot().isLost()) {
       return Optional.empty();
@@ -73,7 +76,9 @@ final class SlotRules {
 
   private static Optional<String> publicationFault(OutboxSample outbox) {
     OutboxWatch watch = outbox.watch();
-    boolean rows = watch.mode() != OutboxMode.WAL_MESSAGE; // WAL messages arrive whatever tables the publication lists.
+    boolean rows =
+        watch.mode()
+            != OutboxMode.WAL_MESSAGE; // WAL messages arrive whatever tables the publication lists.
     return outbox
         .publication()
         .value()
@@ -93,7 +98,8 @@ final class SlotRules {
   }
 
   /**
-   * Detects a slot whose xmin or catalog_xmin is so old that it holds back vacuum. A lost slot is ignored: it still shows these values, but does not hold back vacuum.
+   * Detects a slot whose xmin or catalog_xmin is so old that it holds back vacuum. A lost slot is
+   * ignored: it still shows these values, but does not hold back vacuum.
    */
   static Optional<Judgement> horizon(Situation now) {
     SlotSample.Holds holds = now.slot().holds();
@@ -116,7 +122,9 @@ final class SlotRules {
   }
 
   /**
-   * Detects an unused logical slot on a standby that is not synced from the primary. Such a slot is typically left over from when the standby was the primary. It retains WAL, and also prevents PostgreSQL from syncing the primary's slot to this standby.
+   * Detects an unused logical slot on a standby that is not synced from the primary. Such a slot is
+   * typically left over from when the standby was the primary. It retains WAL, and also prevents
+   * PostgreSQL from syncing the primary's slot to this standby.
    */
   static Optional<Judgement> orphaned(Situation now) {
     if (!now.server().isStandby()

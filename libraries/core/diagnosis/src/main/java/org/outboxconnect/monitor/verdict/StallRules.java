@@ -16,8 +16,8 @@ import org.outboxconnect.monitor.sample.WalSender;
 final class StallRules {
 
   /**
-   * How many successive replication connections without progress count as a reconnect loop. One or two restarts without
-   * progress are normal.
+   * How many successive replication connections without progress count as a reconnect loop. One or
+   * two restarts without progress are normal.
    */
   private static final int RECONNECTS = 3;
 
@@ -25,7 +25,9 @@ final class StallRules {
 
   /**
    * Detects a consumer that has stopped sending status updates. The slot stays active until {@code
-   * wal_sender_timeout} closes the connection, and the connector is still frozen after that. If the slot has reached the limit of the WAL that it may retain, PostgreSQL's checkpointer waits for the slot, so no checkpoint completes.
+   * wal_sender_timeout} closes the connection, and the connector is still frozen after that. If the
+   * slot has reached the limit of the WAL that it may retain, PostgreSQL's checkpointer waits for
+   * the slot, so no checkpoint completes.
    */
   static Optional<Judgement> frozen(Situation now) {
     Duration silent = now.isActive() ? now.history().silent() : now.history().silentAtDisconnect();
@@ -73,8 +75,9 @@ final class StallRules {
 
   /**
    * Detects a slot that has no consumer. An unused slot alone is not a fault: connectors restart,
-   * and a new replica replays for hours. The slot is therefore reported only after it has been unused for some time. It is reported sooner if events are late, or if Kafka Connect
-   * reports the connector as running.
+   * and a new replica replays for hours. The slot is therefore reported only after it has been
+   * unused for some time. It is reported sooner if events are late, or if Kafka Connect reports the
+   * connector as running.
    */
   static Optional<Judgement> disconnected(Situation now) {
     boolean contradicted =
@@ -129,7 +132,9 @@ final class StallRules {
   }
 
   /**
-   * Whether a failover slot without heartbeats has been inactive for too long. A failover slot is never meant to stay unused: after a standby is promoted, the slot's connector should have reconnected to the new primary.
+   * Whether a failover slot without heartbeats has been inactive for too long. A failover slot is
+   * never meant to stay unused: after a standby is promoted, the slot's connector should have
+   * reconnected to the new primary.
    */
   private static boolean isAbandoned(Situation now) {
     return Boolean.TRUE.equals(now.slot().flags().failover())
@@ -226,7 +231,9 @@ final class StallRules {
   }
 
   /**
-   * Detects a connector that receives changes but confirms none. The rule also applies while no event is waiting, provided that the connector writes heartbeats, because a working connector keeps confirming its heartbeats.
+   * Detects a connector that receives changes but confirms none. The rule also applies while no
+   * event is waiting, provided that the connector writes heartbeats, because a working connector
+   * keeps confirming its heartbeats.
    */
   static Optional<Judgement> commitBlocked(Situation now) {
     if (!now.isResponsive()

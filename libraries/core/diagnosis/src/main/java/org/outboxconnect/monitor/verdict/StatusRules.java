@@ -36,7 +36,8 @@ public final class StatusRules {
   }
 
   /**
-   * Diagnoses a relay that is behind. The result is empty if the outbox's status has a problem code, because that problem is the cause of any delay, and is reported instead.
+   * Diagnoses a relay that is behind. The result is empty if the outbox's status has a problem
+   * code, because that problem is the cause of any delay, and is reported instead.
    *
    * @param limit the longest delay that is fine; null for the default threshold
    */
@@ -45,7 +46,9 @@ public final class StatusRules {
     if (time == null || status.problemCode() != null) {
       return Optional.empty();
     }
-    // A longer delay is allowed if the status lists the kind of relay as "unknown". Such a relay can be Debezium's own connector class, which does not enter itself in the registry, and which confirms WAL only when the worker flushes its offsets.
+    // A longer delay is allowed if the status lists the kind of relay as "unknown". Such a relay
+    // can be Debezium's own connector class, which does not enter itself in the registry, and which
+    // confirms WAL only when the worker flushes its offsets.
     Severity byDefault =
         new Delay(time, status.relay().equals("unknown")).severity(Thresholds.DEFAULTS);
     boolean isLate = limit == null ? byDefault != Severity.OK : time.compareTo(limit) > 0;
@@ -71,7 +74,8 @@ public final class StatusRules {
   }
 
   /**
-   * Describes the last publish error, if an event that still waits was written before that error occurred. If the relay's delay is unknown, any recent error is described.
+   * Describes the last publish error, if an event that still waits was written before that error
+   * occurred. If the relay's delay is unknown, any recent error is described.
    */
   public Optional<Diagnosis> blockingError() {
     Duration age = status.errors().age();

@@ -30,7 +30,10 @@ public enum Verdict {
   SLOT_MISSING,
   /** The server has removed WAL that the slot needed. */
   SLOT_LOST,
-  /** The slot is ahead of the offset that Kafka Connect has stored, so events were or will be skipped. */
+  /**
+   * The slot is ahead of the offset that Kafka Connect has stored, so events were or will be
+   * skipped.
+   */
   GAP,
   /** The publication doesn't publish the outbox. */
   PUBLICATION_WRONG,

@@ -15,15 +15,19 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /**
  * How to reach one server.
  *
- * @param url JDBC URL without the user, the password and the settings that the monitor sets itself, such as its timeouts; the URL cannot override those settings
- * @param user role to log in as; a member of {@code pg_monitor} can see everything that the monitor reads
+ * @param url JDBC URL without the user, the password and the settings that the monitor sets itself,
+ *     such as its timeouts; the URL cannot override those settings
+ * @param user role to log in as; a member of {@code pg_monitor} can see everything that the monitor
+ *     reads
  * @param password read at each connection attempt, so that rotating it needs no restart; empty for
  *     a login without a password
  */
 public record ServerAccess(String url, String user, Supplier<String> password) {
 
   /**
-   * Matches the URL parameters that the monitor rejects. Such a parameter would override the monitor's own setting, even if it has no value. The parameter {@code service} is rejected because it makes the driver read further settings from a file.
+   * Matches the URL parameters that the monitor rejects. Such a parameter would override the
+   * monitor's own setting, even if it has no value. The parameter {@code service} is rejected
+   * because it makes the driver read further settings from a file.
    */
   private static final Pattern RESERVED =
       Pattern.compile(

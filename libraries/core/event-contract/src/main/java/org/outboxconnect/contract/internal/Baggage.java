@@ -2,7 +2,10 @@ package org.outboxconnect.contract.internal;
 
 import java.util.regex.Pattern;
 
-/** Validates W3C Baggage. The writer uses this class to check the baggage that it takes from the current trace context. The relay does not check baggage, and sends any value. */
+/**
+ * Validates W3C Baggage. The writer uses this class to check the baggage that it takes from the
+ * current trace context. The relay does not check baggage, and sends any value.
+ */
 public final class Baggage {
 
   private static final int MAX_BYTES = 8192;

@@ -7,7 +7,10 @@ public final class Blank {
 
   private Blank() {}
 
-  /** Returns what is wrong with the value, as words such as "is blank" that follow the value's name in a message. Returns null if the value is valid. */
+  /**
+   * Returns what is wrong with the value, as words such as "is blank" that follow the value's name
+   * in a message. Returns null if the value is valid.
+   */
   public static @Nullable String faultOf(@Nullable String text) {
     if (text == null) {
       return "is NULL";

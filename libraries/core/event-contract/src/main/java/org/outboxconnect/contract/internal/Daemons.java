@@ -9,7 +9,8 @@ public final class Daemons {
   private Daemons() {}
 
   /**
-   * Returns a factory of daemon threads with this name. The threads are not started, and OpenTelemetry's Java agent starts no traces for their work.
+   * Returns a factory of daemon threads with this name. The threads are not started, and
+   * OpenTelemetry's Java agent starts no traces for their work.
    */
   public static ThreadFactory named(String name) {
     return work -> {
@@ -27,14 +28,16 @@ public final class Daemons {
   }
 
   /**
-   * Wraps a periodic task so that it survives a virtual machine error. Without the wrapper, an executor would never run the task again after an {@link OutOfMemoryError}.
+   * Wraps a periodic task so that it survives a virtual machine error. Without the wrapper, an
+   * executor would never run the task again after an {@link OutOfMemoryError}.
    */
   public static Runnable repeatable(Runnable task) {
     return () -> {
       try {
         task.run();
       } catch (VirtualMachineError retriedByTheNextRun) {
-        // Ignore the error without logging it, because logging needs memory, which may have run out.
+        // Ignore the error without logging it, because logging needs memory, which may have run
+        // out.
       }
     };
   }

@@ -5,19 +5,29 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of the column {@code payload} for an event with an explicit topic, which is a topic that the event names itself. The envelope is a JSON object that wraps the topic and the record's value. Its row is marked as {@link PayloadFormat#BYTES}, although that format is normally a JSON string. A relay from a release without envelopes rejects that combination, and so cannot wrongly publish the event to the topic of its aggregate type.
+ * The content of the column {@code payload} for an event with an explicit topic, which is a topic
+ * that the event names itself. The envelope is a JSON object that wraps the topic and the record's
+ * value. Its row is marked as {@link PayloadFormat#BYTES}, although that format is normally a JSON
+ * string. A relay from a release without envelopes rejects that combination, and so cannot wrongly
+ * publish the event to the topic of its aggregate type.
  *
  * @param topic a valid topic name
  * @param value the record's value, as the column would store it in this format
- * @param original the record's partition, timestamp, key and headers; null unless an application has sent the record to the outbox through a Kafka producer
+ * @param original the record's partition, timestamp, key and headers; null unless an application
+ *     has sent the record to the outbox through a Kafka producer
  */
 public record Envelope(
     String topic, PayloadFormat format, String value, @Nullable Original original) {
-  /** The prefix of the aggregate type of a record that an application has sent to the outbox through a Kafka producer. The record's topic follows the prefix. */
+  /**
+   * The prefix of the aggregate type of a record that an application has sent to the outbox through
+   * a Kafka producer. The record's topic follows the prefix.
+   */
   public static final String TYPE_PREFIX = "__topic.";
 
   /**
-   * The member of {@code headers} that makes PostgreSQL's write functions check the topic. The functions then remove this member. The functions of an earlier schema version reject the member, because its name is reserved.
+   * The member of {@code headers} that makes PostgreSQL's write functions check the topic. The
+   * functions then remove this member. The functions of an earlier schema version reject the
+   * member, because its name is reserved.
    */
   public static final String TOPIC_MEMBER = "__connect.outbox.topic";
 
@@ -25,7 +35,11 @@ public record Envelope(
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
   /**
-   * The member of {@code headers} that repeats {@link Original#timestamp} if the application set no timestamp. In that case, the record's timestamp is just the time of the send. If the timestamp in the envelope is corrected later, it differs from this member. The value is kept in {@code headers} because relays of earlier releases ignore it there, whereas they would reject an unknown member of the envelope.
+   * The member of {@code headers} that repeats {@link Original#timestamp} if the application set no
+   * timestamp. In that case, the record's timestamp is just the time of the send. If the timestamp
+   * in the envelope is corrected later, it differs from this member. The value is kept in {@code
+   * headers} because relays of earlier releases ignore it there, whereas they would reject an
+   * unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 
@@ -62,7 +76,8 @@ public record Envelope(
   }
 
   /**
-   * Derives the aggregate ID from a record's key. If two keys gave the same ID, the only effect would be that their records are ordered as one aggregate.
+   * Derives the aggregate ID from a record's key. If two keys gave the same ID, the only effect
+   * would be that their records are ordered as one aggregate.
    */
   public static String aggregateIdOf(byte[] key) {
     String text = key.length > MAX_TEXT_KEY_BYTES ? null : Utf8.decode(key);

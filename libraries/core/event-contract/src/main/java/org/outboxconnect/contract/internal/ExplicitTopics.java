@@ -6,7 +6,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The list of explicit topics, which an event may name instead of using the topic of its aggregate type. An entry is a name, or a pattern in which {@code .*} stands for any characters. Immutable. */
+/**
+ * The list of explicit topics, which an event may name instead of using the topic of its aggregate
+ * type. An entry is a name, or a pattern in which {@code .*} stands for any characters. Immutable.
+ */
 public final class ExplicitTopics {
   /** The key of the relay's setting that holds this list. */
   public static final String KEY = "explicit.topics";
@@ -14,7 +17,9 @@ public final class ExplicitTopics {
   private static final String WILDCARD = ".*";
 
   /**
-   * Matches retry and dead-letter topics, whose records go through the outbox only if the topic is listed by name, not by a pattern. The outbox gives each record a new event ID, so a consumer would not recognize a redelivered event, and would apply it twice.
+   * Matches retry and dead-letter topics, whose records go through the outbox only if the topic is
+   * listed by name, not by a pattern. The outbox gives each record a new event ID, so a consumer
+   * would not recognize a redelivered event, and would apply it twice.
    */
   private static final Pattern RETRY_OR_DEAD_LETTER =
       Pattern.compile("(?i).*[-.](retry(-\\d+)?|dlt)");
@@ -80,7 +85,9 @@ public final class ExplicitTopics {
   }
 
   /**
-   * Whether a record that a {@code KafkaTemplate} sends to this topic goes through the outbox. For a retry or dead-letter topic, a matching pattern is not enough: the topic must be listed by name.
+   * Whether a record that a {@code KafkaTemplate} sends to this topic goes through the outbox. For
+   * a retry or dead-letter topic, a matching pattern is not enough: the topic must be listed by
+   * name.
    */
   public boolean captures(String topic) {
     return names(topic) || (matches(topic) && !RETRY_OR_DEAD_LETTER.matcher(topic).matches());

@@ -28,9 +28,9 @@ public final class HeaderNames {
   private HeaderNames() {}
 
   /**
-   * Returns the header name under which a member of the JSON column {@code headers} is sent. That is the member's own name, except that the W3C
-   * names become lowercase: HTTP accepts them in any case, but Kafka's readers look for the
-   * lowercase form.
+   * Returns the header name under which a member of the JSON column {@code headers} is sent. That
+   * is the member's own name, except that the W3C names become lowercase: HTTP accepts them in any
+   * case, but Kafka's readers look for the lowercase form.
    */
   public static String outgoing(String member) {
     return switch (member.length()) {
@@ -68,8 +68,9 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the name has an unpaired surrogate, which an escape in a json column can produce.
-   * For such a name, Kafka's producer declares more bytes than it writes, so the broker refuses the batch.
+   * Whether the name has an unpaired surrogate, which an escape in a json column can produce. For
+   * such a name, Kafka's producer declares more bytes than it writes, so the broker refuses the
+   * batch.
    */
   public static boolean isHalved(String name) {
     for (int i = 0; i < name.length(); i++) {
@@ -101,7 +102,8 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the relay sets this header even on a record that an application has sent to the outbox through a Kafka producer. The relay adds no other headers to such a record.
+   * Whether the relay sets this header even on a record that an application has sent to the outbox
+   * through a Kafka producer. The relay adds no other headers to such a record.
    */
   public static boolean identifiesDelivery(String name) {
     return name.equals(EVENT_ID) || REPLAY.contains(name);

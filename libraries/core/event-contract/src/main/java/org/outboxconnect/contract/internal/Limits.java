@@ -7,7 +7,8 @@ public final class Limits {
   public static final int PAYLOAD_BYTES = 900_000;
 
   /**
-   * The limit in bytes for the combined size of the aggregate ID, the event type and the headers. The headers are measured as the text that PostgreSQL prints for their jsonb value.
+   * The limit in bytes for the combined size of the aggregate ID, the event type and the headers.
+   * The headers are measured as the text that PostgreSQL prints for their jsonb value.
    */
   public static final int KEY_AND_HEADERS_BYTES = 65_536;
 

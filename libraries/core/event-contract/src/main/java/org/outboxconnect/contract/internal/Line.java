@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Values as one line of text: URL-encoded, and separated by spaces. */
 public final class Line {
-  private static final String NULL = "~"; // no value is written like this, because URLEncoder escapes ~
+  private static final String NULL =
+      "~"; // no value is written like this, because URLEncoder escapes ~
 
   private final Iterator<String> values;
 

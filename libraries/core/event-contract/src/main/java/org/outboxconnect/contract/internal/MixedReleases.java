@@ -17,7 +17,9 @@ import java.util.jar.JarFile;
 import java.util.jar.Manifest;
 
 /**
- * Finds jars of several releases on one class path. This can happen after an upgrade: the file names contain the version, so unpacking a release does not overwrite the jars of an earlier release.
+ * Finds jars of several releases on one class path. This can happen after an upgrade: the file
+ * names contain the version, so unpacking a release does not overwrite the jars of an earlier
+ * release.
  */
 public final class MixedReleases {
 
@@ -54,7 +56,9 @@ public final class MixedReleases {
   }
 
   /**
-   * Whether a manifest is ours, by its title or its module name. Either sign is enough, and both must be checked: the titles of the tools' jars lack the usual prefix, and the jars of release 0.1.0 have no module names.
+   * Whether a manifest is ours, by its title or its module name. Either sign is enough, and both
+   * must be checked: the titles of the tools' jars lack the usual prefix, and the jars of release
+   * 0.1.0 have no module names.
    */
   private static boolean isOurs(Attributes entries) {
     return text(entries, "Implementation-Title").startsWith("Outbox Connect: ")

@@ -18,7 +18,10 @@ public final class Nearest {
     return to(name, known, 3);
   }
 
-  /** Returns the most similar known name, provided that at most one in {@code lettersPerEdit} of its letters differs. */
+  /**
+   * Returns the most similar known name, provided that at most one in {@code lettersPerEdit} of its
+   * letters differs.
+   */
   public static Optional<String> to(String name, Collection<String> known, int lettersPerEdit) {
     ToIntFunction<String> edits = candidate -> distance(letters(name), letters(candidate));
     return known.stream()

@@ -15,7 +15,9 @@ public enum PayloadFormat {
   TOMBSTONE;
 
   /**
-   * The member of the column {@code headers} that names a format other than JSON. Releases that do not know this member reject the event, because the prefix {@code __connect} is reserved. They therefore never publish the column's encoded text as if it were the value.
+   * The member of the column {@code headers} that names a format other than JSON. Releases that do
+   * not know this member reject the event, because the prefix {@code __connect} is reserved. They
+   * therefore never publish the column's encoded text as if it were the value.
    */
   public static final String MARKER = "__connect.outbox.payload";
 

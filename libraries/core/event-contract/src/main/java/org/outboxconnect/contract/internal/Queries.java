@@ -73,7 +73,8 @@ public final class Queries {
 
   /**
    * Whether PostgreSQL has ended the transaction in favour of another one: after a deadlock, or
-   * because both changed the same catalog row. The second failure has no SQLSTATE of its own, so it is recognized by its message. That is safe, because PostgreSQL never translates this message.
+   * because both changed the same catalog row. The second failure has no SQLSTATE of its own, so it
+   * is recognized by its message. That is safe, because PostgreSQL never translates this message.
    */
   public static boolean isCollision(SQLException failure) {
     return "40P01".equals(failure.getSQLState())

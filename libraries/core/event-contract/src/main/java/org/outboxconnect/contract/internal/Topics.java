@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 public final class Topics {
 
   /**
-   * Kafka's internal topics on any cluster, spelled as {@link #metricName} returns them, with underscores for dots. No producer may write to them.
+   * Kafka's internal topics on any cluster, spelled as {@link #metricName} returns them, with
+   * underscores for dots. No producer may write to them.
    */
   private static final Set<String> INTERNAL =
       Set.of(

@@ -50,7 +50,8 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
       if (!isKey(member, equals) || !isValue(member, equals + 1) || ++count > MAX_MEMBERS) {
         return INVALID;
       }
-      if (keys.add(member.substring(0, equals))) { // For a repeated key, keep the first, newest member.
+      if (keys.add(
+          member.substring(0, equals))) { // For a repeated key, keep the first, newest member.
         members.add(member);
       }
     }
@@ -68,7 +69,9 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Whether the member has a valid key. It applies the rule of W3C Trace Context Level 2, which covers both plain keys and tenant@system keys. That rule also accepts every key that Level 1 allows.
+   * Whether the member has a valid key. It applies the rule of W3C Trace Context Level 2, which
+   * covers both plain keys and tenant@system keys. That rule also accepts every key that Level 1
+   * allows.
    *
    * @param end the index of the equals sign, -1 if there is none
    */
@@ -127,8 +130,9 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   }
 
   /**
-   * Returns the members' indexes in the order in which they are dropped: first the members that are longer than {@link #LONG_MEMBER}, longest first, and then the others. If members rank equally, the last of them is dropped first, because the newest member
-   * leads the list.
+   * Returns the members' indexes in the order in which they are dropped: first the members that are
+   * longer than {@link #LONG_MEMBER}, longest first, and then the others. If members rank equally,
+   * the last of them is dropped first, because the newest member leads the list.
    */
   private static List<Integer> orderOfLeaving(List<String> members) {
     Comparator<Integer> longestFirst =

@@ -1,6 +1,9 @@
 package org.outboxconnect.schema.internal;
 
-/** Marks a schema that was created in order to install Outbox Connect. Uninstalling may drop only a schema with this mark, so a schema of the user's is never dropped. */
+/**
+ * Marks a schema that was created in order to install Outbox Connect. Uninstalling may drop only a
+ * schema with this mark, so a schema of the user's is never dropped.
+ */
 public final class CreatedSchema {
 
   /** The schema's comment. */

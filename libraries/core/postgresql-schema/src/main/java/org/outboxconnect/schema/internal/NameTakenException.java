@@ -2,7 +2,10 @@ package org.outboxconnect.schema.internal;
 
 import java.sql.SQLException;
 
-/** Thrown if one of the user's database objects has a name that a migration of Outbox Connect needs. The SQLSTATE is PostgreSQL's for that clash. */
+/**
+ * Thrown if one of the user's database objects has a name that a migration of Outbox Connect needs.
+ * The SQLSTATE is PostgreSQL's for that clash.
+ */
 public final class NameTakenException extends SQLException {
 
   private static final long serialVersionUID = 1L;

@@ -13,14 +13,17 @@ import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * The objects in one schema whose names the migrations of Outbox Connect use, whether those migrations or the user created them.
+ * The objects in one schema whose names the migrations of Outbox Connect use, whether those
+ * migrations or the user created them.
  *
  * @param installed the version of the part, the outbox or the inbox, in that schema; 0 for none
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
   /**
-   * The names of the write functions. The SQL function that generates them fails if a user's function overloads one of these names, because the overload could receive calls that are meant to write an event.
+   * The names of the write functions. The SQL function that generates them fails if a user's
+   * function overloads one of these names, because the overload could receive calls that are meant
+   * to write an event.
    */
   private static final List<String> WRITERS =
       List.of("outbox_write", "outbox_append", "outbox_emit");
@@ -72,7 +75,9 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   private boolean isOurs(SchemaObject object) {
-    if (installed == 0) { // Only leftovers can be ours: routines and a view survive if a tool drops all tables.
+    if (installed
+        == 0) { // Only leftovers can be ours: routines and a view survive if a tool drops all
+      // tables.
       return (object.isRoutine() || object.kind() == SchemaObject.Kind.VIEW)
           && SchemaHistory.knows(object);
     }
@@ -97,7 +102,10 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * Returns the names whose objects an upgrade would take over. The early outbox migrations, which are those with an entry in {@link SchemaPart#markers}, change the owner and privileges of every relation and routine with a name that they introduce, even if it is the user's. A new installation does not run them.
+   * Returns the names whose objects an upgrade would take over. The early outbox migrations, which
+   * are those with an entry in {@link SchemaPart#markers}, change the owner and privileges of every
+   * relation and routine with a name that they introduce, even if it is the user's. A new
+   * installation does not run them.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -107,13 +115,16 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         part.history().created(installed, part.markers().size()).stream()
             .filter(object -> object.isRoutine() || object.isTableOrView())
             .map(SchemaObject::name);
-    // Migration V17 also takes over the name outbox_discard, although it only replaces that function.
+    // Migration V17 also takes over the name outbox_discard, although it only replaces that
+    // function.
     return Stream.concat(introduced, installed < 17 ? Stream.of("outbox_discard") : Stream.empty())
         .toList();
   }
 
   /**
-   * Returns the names of the routines that a migration refers to without an argument list. Such a migration fails if the routine has an overload. Only the early migrations (see {@link SchemaPart#markers}) that are not yet applied are searched.
+   * Returns the names of the routines that a migration refers to without an argument list. Such a
+   * migration fails if the routine has an overload. Only the early migrations (see {@link
+   * SchemaPart#markers}) that are not yet applied are searched.
    */
   private Set<String> namesWithoutArguments() {
     if (installed == 0 || part == SchemaPart.INBOX) {

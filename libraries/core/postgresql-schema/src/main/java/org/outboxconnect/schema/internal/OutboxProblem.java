@@ -94,7 +94,10 @@ public record OutboxProblem(String code, String text) {
     return remedy(Command.PLAIN);
   }
 
-  /** Like {@link #remedy()}, but the caller formats the commands, and so can include the addresses of the database and of Kafka Connect. */
+  /**
+   * Like {@link #remedy()}, but the caller formats the commands, and so can include the addresses
+   * of the database and of Kafka Connect.
+   */
   public String remedy(Command outboxctl) {
     return switch (code) {
       case "not_owned", "heartbeat_unpublished" -> "run " + outboxctl.of("install");

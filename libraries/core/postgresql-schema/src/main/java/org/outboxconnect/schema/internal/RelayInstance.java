@@ -28,7 +28,10 @@ public record RelayInstance(String application, int buckets) {
         GROUP BY pid, activity.application_name ORDER BY 1)
       """;
 
-  /** Returns an SQL expression that lists the relays of an outbox, given an expression for the outbox's OID. Select it as a column, and parse that column with {@link #read}. */
+  /**
+   * Returns an SQL expression that lists the relays of an outbox, given an expression for the
+   * outbox's OID. Select it as a column, and parse that column with {@link #read}.
+   */
   public static String column(String oid) {
     return HOLDERS.formatted(oid);
   }

@@ -5,7 +5,8 @@ import java.util.Map;
 
 /**
  * Derives a code from the text of a problem, for outbox migrations V7 to V11, whose {@code
- * outbox_status} has no column {@code problem_code}. These migrations are released and cannot change, so the list of their phrases is complete.
+ * outbox_status} has no column {@code problem_code}. These migrations are released and cannot
+ * change, so the list of their phrases is complete.
  */
 final class ReleasedSentences {
 
@@ -29,7 +30,8 @@ final class ReleasedSentences {
           Map.entry("\" with a publication other than \"", "publication_unread"),
           Map.entry("because its publication lacks outbox_heartbeat.", "heartbeat_unpublished"),
           Map.entry(" unpublished rows that its slot may have missed.", "rows_missed"),
-          // These two entries must come last, because the first match wins, and the other sentences about slots and publications contain the same phrases.
+          // These two entries must come last, because the first match wins, and the other sentences
+          // about slots and publications contain the same phrases.
           Map.entry("because slot \"", "slot_missing"),
           Map.entry("because publication \"", "publication_missing"));
 

@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The migrations of the outbox or the inbox, with the objects that each creates. It omits the generated write functions, which are recognized by a comment in their source instead. The history is read from resource files that {@code scripts/migration} writes.
+ * The migrations of the outbox or the inbox, with the objects that each creates. It omits the
+ * generated write functions, which are recognized by a comment in their source instead. The history
+ * is read from resource files that {@code scripts/migration} writes.
  */
 public record SchemaHistory(List<Migration> migrations) {
 

@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * An object in a schema, described well enough to tell an object of Outbox Connect from a user's object with the same name.
+ * An object in a schema, described well enough to tell an object of Outbox Connect from a user's
+ * object with the same name.
  *
  * @param arguments the argument types of a routine, and otherwise empty
  * @param shape the columns of a table or view, or the result type and parameter names of a routine

@@ -36,13 +36,18 @@ public enum SchemaPart {
     return SchemaFiles.read("install/" + this + ".sql");
   }
 
-  /** Counts this part's objects of these kinds, using the list of objects in the {@link #installation} script. */
+  /**
+   * Counts this part's objects of these kinds, using the list of objects in the {@link
+   * #installation} script.
+   */
   public long count(String... kinds) {
     String entry = "(?m)^    \\('(%s)', '%s".formatted(String.join("|", kinds), this);
     return Pattern.compile(entry).matcher(installation()).results().count();
   }
 
-  /** Returns this part's main tables. As long as one of them exists, the installation may have data. */
+  /**
+   * Returns this part's main tables. As long as one of them exists, the installation may have data.
+   */
   public List<String> mainTables() {
     return this == OUTBOX
         ? List.of("outbox", "outbox_marks", "outbox_registry")
@@ -50,7 +55,10 @@ public enum SchemaPart {
   }
 
   /**
-   * Returns the markers by which the early versions are recognized, starting with version 1. A version's marker is the name of an object that this version is the first to create. Later versions state their number in a function, so these lists never grow. The inbox's first marker is a constraint.
+   * Returns the markers by which the early versions are recognized, starting with version 1. A
+   * version's marker is the name of an object that this version is the first to create. Later
+   * versions state their number in a function, so these lists never grow. The inbox's first marker
+   * is a constraint.
    */
   public List<String> markers() {
     return this == OUTBOX

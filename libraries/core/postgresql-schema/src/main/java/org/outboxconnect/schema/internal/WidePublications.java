@@ -9,7 +9,9 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.TerminalText;
 
 /**
- * Finds the publications that include every new table of a schema, and warns about them before a migration creates tables. The warning is needed because a logical replication subscriber stops at the first change of a table that it lacks, and then receives no changes of other tables either.
+ * Finds the publications that include every new table of a schema, and warns about them before a
+ * migration creates tables. The warning is needed because a logical replication subscriber stops at
+ * the first change of a table that it lacks, and then receives no changes of other tables either.
  */
 public final class WidePublications {
 
@@ -41,7 +43,8 @@ public final class WidePublications {
   }
 
   /**
-   * Returns the warning to show before the missing migrations are applied, if they create a table that a publication would include.
+   * Returns the warning to show before the missing migrations are applied, if they create a table
+   * that a publication would include.
    *
    * @param installed the version that the schema has; 0 for none
    */

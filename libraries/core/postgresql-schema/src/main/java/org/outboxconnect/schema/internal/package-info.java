@@ -1,4 +1,7 @@
-/** Code about the PostgreSQL schema that outboxctl, the monitor and the Spring Boot starter share. Not public API. */
+/**
+ * Code about the PostgreSQL schema that outboxctl, the monitor and the Spring Boot starter share.
+ * Not public API.
+ */
 @NullMarked
 package org.outboxconnect.schema.internal;
 

@@ -29,7 +29,8 @@ final class Ddl {
   @SuppressWarnings({"try", "UnusedVariable"})
   static void apply(Sql sql, List<String> statements, boolean hasWriters) throws SQLException {
     int timeout = SqlDatabase.networkTimeout(sql.connection());
-    SqlDatabase.setNetworkTimeout(sql.connection(), 0); // No timeout: building an index can take long.
+    SqlDatabase.setNetworkTimeout(
+        sql.connection(), 0); // No timeout: building an index can take long.
     try (Sql.Step network = () -> SqlDatabase.setNetworkTimeout(sql.connection(), timeout);
         Sql.Step locks = shortenLockWaits(sql);
         Sql.Step turn = awaitTurn(sql)) {
@@ -75,7 +76,8 @@ final class Ddl {
 
   /**
    * Runs one statement, and counts it as done if what it creates already exists. Most other
-   * failures are retried, because DDL that runs concurrently with another migration can fail with an error that does not show whether the object was created.
+   * failures are retried, because DDL that runs concurrently with another migration can fail with
+   * an error that does not show whether the object was created.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   private static void apply(Sql sql, String statement, boolean hasWriters) throws SQLException {

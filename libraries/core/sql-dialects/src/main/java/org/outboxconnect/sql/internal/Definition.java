@@ -22,7 +22,10 @@ record Definition(
   private static final String NUMBER = " BIGINT NOT NULL";
   private static final String INTEGER = " INTEGER NOT NULL";
 
-  /** Returns the tables that each version of an outbox's schema adds, starting with version 1. Version 3 adds no table, only the two columns and the index that {@link Lanes} describes. */
+  /**
+   * Returns the tables that each version of an outbox's schema adds, starting with version 1.
+   * Version 3 adds no table, only the two columns and the index that {@link Lanes} describes.
+   */
   static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
     String history = "history " + dialect.longTextType();
     return List.of(
@@ -69,7 +72,8 @@ record Definition(
             List.of(
                 "position " + dialect.positionType(),
                 "id" + id,
-                // The column is longer than any valid aggregate type. If the database silently truncates a type that is too long, the stored value is therefore still invalid.
+                // The column is longer than any valid aggregate type. If the database silently
+                // truncates a type that is too long, the stored value is therefore still invalid.
                 "aggregate_type " + dialect.textType(255) + " NOT NULL",
                 "aggregate_id" + text + " NOT NULL",
                 "event_type" + text + " NOT NULL",
@@ -181,7 +185,8 @@ record Definition(
 
   /**
    * Whether a missing column can be added, which needs NULL to be a correct value for the existing
-   * rows. The column published_at cannot be added, because NULL in it would make the relay send the existing rows again.
+   * rows. The column published_at cannot be added, because NULL in it would make the relay send the
+   * existing rows again.
    */
   static boolean canAdd(String column) {
     return !column.matches("(position|published_at) .*|.* NOT NULL.*");

@@ -14,9 +14,15 @@ public final class Expiry {
 
   private Expiry() {}
 
-  /** Deletes the events that were published longer ago than the retention. It stops early if the thread is interrupted. */
+  /**
+   * Deletes the events that were published longer ago than the retention. It stops early if the
+   * thread is interrupted.
+   */
   public static long cleanUp(Sql sql, Table outbox, Duration retention) throws SQLException {
-    // Delete the parked rows whose event is published or gone. A relay leaves such a row if it stops after marking an event as published, but before deleting the event's parked row. This step comes first as a safeguard: its query fails if the table is not an outbox, so nothing is deleted from such a table.
+    // Delete the parked rows whose event is published or gone. A relay leaves such a row if it
+    // stops after marking an event as published, but before deleting the event's parked row. This
+    // step comes first as a safeguard: its query fails if the table is not an outbox, so nothing is
+    // deleted from such a table.
     List<String> orphans =
         sql.query(
             "SELECT event_id FROM %s p LEFT JOIN %s e ON e.id = p.event_id WHERE e.id IS NULL OR e.published_at IS NOT NULL ORDER BY 1 %s"
@@ -39,7 +45,9 @@ public final class Expiry {
   }
 
   /**
-   * Deletes one batch of expired events, and returns their number. It deletes by the primary key, which the relay also uses to mark events as published. Deleting through the index on {@code published_at} would lock that index first, and could deadlock with the relay.
+   * Deletes one batch of expired events, and returns their number. It deletes by the primary key,
+   * which the relay also uses to mark events as published. Deleting through the index on {@code
+   * published_at} would lock that index first, and could deadlock with the relay.
    */
   private static int deleteEvents(Sql sql, Table outbox, long until) throws SQLException {
     List<Long> positions =
@@ -60,7 +68,9 @@ public final class Expiry {
   }
 
   /**
-   * Deletes up to {@code limit} of the messages that were received before a time. The dead letters of these messages are deleted first. If a dead letter outlived its inbox row, a retry could apply the message a second time.
+   * Deletes up to {@code limit} of the messages that were received before a time. The dead letters
+   * of these messages are deleted first. If a dead letter outlived its inbox row, a retry could
+   * apply the message a second time.
    */
   public static int prune(Sql sql, Table inbox, Instant before, int limit) throws SQLException {
     record Received(String consumer, String id) {}
@@ -80,7 +90,8 @@ public final class Expiry {
       for (List<String> ids : Sql.chunks(expired.getValue(), Sql.MAX_LIST)) {
         String chosen = " WHERE consumer = ? AND message_id IN (%s)".formatted(Sql.marks(ids));
         Table parked = inbox.with("parked");
-        // Run the DELETE only if a query finds dead letters. The DELETE can have to wait for a consumer's open transaction, whereas the query does not.
+        // Run the DELETE only if a query finds dead letters. The DELETE can have to wait for a
+        // consumer's open transaction, whereas the query does not.
         if (sql.number("SELECT count(*) FROM " + parked + chosen, expired.getKey(), ids)
                 .orElseThrow()
             > 0) {

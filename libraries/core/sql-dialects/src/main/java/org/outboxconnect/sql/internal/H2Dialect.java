@@ -82,9 +82,9 @@ record H2Dialect() implements SqlDialect {
   }
 
   /**
-   * Marks the transaction by its ID, instead of by a savepoint. A savepoint would prove nothing, because H2 releases even an unknown savepoint without an error. A
-   * transaction has an ID only once it has written, so a mark that is set before that always
-   * reports it as intact.
+   * Marks the transaction by its ID, instead of by a savepoint. A savepoint would prove nothing,
+   * because H2 releases even an unknown savepoint without an error. A transaction has an ID only
+   * once it has written, so a mark that is set before that always reports it as intact.
    */
   @Override
   public TransactionMark markTransaction(Connection connection) throws SQLException {

@@ -4,7 +4,9 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Hinted;
 
-/** A failure that this library has diagnosed. It carries the problem and a hint on how to fix it. */
+/**
+ * A failure that this library has diagnosed. It carries the problem and a hint on how to fix it.
+ */
 final class HintedSqlException extends SQLException implements Hinted.Failure {
   private static final long serialVersionUID = 1L;
 

@@ -10,7 +10,11 @@ import org.outboxconnect.storeadmin.Finding;
 /**
  * Installs, checks and removes the tables of one outbox, or of the inbox.
  *
- * <p>DDL commits at once on most databases. An installation can therefore be interrupted halfway. For that reason, each statement is safe to repeat, and a schema version is recorded only after its statements have run. A later call can then resume the installation, and concurrent calls need no lock. The versions are recorded in the version table, which all outboxes and the inbox of a schema share.
+ * <p>DDL commits at once on most databases. An installation can therefore be interrupted halfway.
+ * For that reason, each statement is safe to repeat, and a schema version is recorded only after
+ * its statements have run. A later call can then resume the installation, and concurrent calls need
+ * no lock. The versions are recorded in the version table, which all outboxes and the inbox of a
+ * schema share.
  */
 public record Installation(Table table, boolean isInbox) {
 
@@ -42,7 +46,10 @@ public record Installation(Table table, boolean isInbox) {
     return isInbox ? INBOX_VERSION : OUTBOX_VERSION;
   }
 
-  /** The tables that each version adds. Writers, relays and consumers need only the tables of version 1. */
+  /**
+   * The tables that each version adds. Writers, relays and consumers need only the tables of
+   * version 1.
+   */
   private List<List<Definition>> steps(Sql sql) {
     return isInbox
         ? List.of(Definition.inbox(table, sql.dialect()))
@@ -85,7 +92,10 @@ public record Installation(Table table, boolean isInbox) {
     return true;
   }
 
-  /** Creates what is missing, on a connection in autocommit, and returns the version that was installed before the call. */
+  /**
+   * Creates what is missing, on a connection in autocommit, and returns the version that was
+   * installed before the call.
+   */
   public int migrate(Sql sql) throws SQLException {
     if (isCurrent(sql)) {
       return latest();
@@ -147,7 +157,8 @@ public record Installation(Table table, boolean isInbox) {
 
   /**
    * Returns the statements that create or repair one table. A table with missing columns is
-   * repaired only if the version that adds the table is recorded as installed, because nothing else proves that the table belongs to this library and not to the application.
+   * repaired only if the version that adds the table is recorded as installed, because nothing else
+   * proves that the table belongs to this library and not to the application.
    */
   private List<String> statements(Sql sql, Definition definition, boolean isRecorded)
       throws SQLException {
@@ -209,7 +220,8 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Refuses a table name that differs only in case from the name of an existing installation. Depending on the database, the two installations would share their tables or their constraints.
+   * Refuses a table name that differs only in case from the name of an existing installation.
+   * Depending on the database, the two installations would share their tables or their constraints.
    */
   private void requireSameSpelling(Sql sql) throws SQLException {
     for (String name :
@@ -240,7 +252,9 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Describes the removal. It names each table that {@link #removal} can drop, including the shared version table. That table is dropped with the last installation, and this installation may have become the last one by the time it is removed.
+   * Describes the removal. It names each table that {@link #removal} can drop, including the shared
+   * version table. That table is dropped with the last installation, and this installation may have
+   * become the last one by the time it is removed.
    */
   public String describeRemoval(Sql sql) throws SQLException {
     List<String> names = new ArrayList<>(existing(sql).stream().map(Table::toString).toList());
@@ -294,7 +308,10 @@ public record Installation(Table table, boolean isInbox) {
     return sql.read(primary -> primary.dialect().check(primary.connection(), tables));
   }
 
-  /** Returns a warning if an outbox lacks the columns or the index that speed up polling, which {@link Lanes} describes. */
+  /**
+   * Returns a warning if an outbox lacks the columns or the index that speed up polling, which
+   * {@link Lanes} describes.
+   */
   public Optional<Finding> checkLanes(Sql sql) throws SQLException {
     return new Lanes(table).missing(sql).isEmpty()
         ? Optional.empty()
@@ -309,8 +326,8 @@ public record Installation(Table table, boolean isInbox) {
   }
 
   /**
-   * Reports the application's own tables that are not transactional. Only MySQL and MariaDB are checked. This takes longer than checking an
-   * installation.
+   * Reports the application's own tables that are not transactional. Only MySQL and MariaDB are
+   * checked. This takes longer than checking an installation.
    */
   public static List<Finding> checkOtherTables(Sql sql) throws SQLException {
     return sql.dialect() instanceof MySqlDialect mysql ? mysql.checkOtherTables(sql) : List.of();

@@ -6,7 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The columns and the index that schema version 3 adds to an outbox, so that a polling relay reads only its own buckets, and no held events. A relay sets the column {@code held} to 1 for an event that has to wait. The database computes the column {@code lane}, which is the bucket number of an unpublished event, plus {@link #HELD} if the event is held. Each bucket thus has two lanes: one for the events that can be sent, and one for the held events. Writers and relays that were built for an earlier schema version ignore both columns.
+ * The columns and the index that schema version 3 adds to an outbox, so that a polling relay reads
+ * only its own buckets, and no held events. A relay sets the column {@code held} to 1 for an event
+ * that has to wait. The database computes the column {@code lane}, which is the bucket number of an
+ * unpublished event, plus {@link #HELD} if the event is held. Each bucket thus has two lanes: one
+ * for the events that can be sent, and one for the held events. Writers and relays that were built
+ * for an earlier schema version ignore both columns.
  */
 public record Lanes(Table outbox) {
 
@@ -28,8 +33,8 @@ public record Lanes(Table outbox) {
   }
 
   /**
-   * Clears {@code held} on published events, because the flag would hide such an event from the relay if a replay made the event unpublished again.
-   * Returns the number of rows changed.
+   * Clears {@code held} on published events, because the flag would hide such an event from the
+   * relay if a replay made the event unpublished again. Returns the number of rows changed.
    */
   public int clearStaleFlags(Sql sql) throws SQLException {
     String stale =
@@ -49,7 +54,10 @@ public record Lanes(Table outbox) {
     }
   }
 
-  /** The statements that add what is missing; none if the dialect does not support the generated column {@code lane}. */
+  /**
+   * The statements that add what is missing; none if the dialect does not support the generated
+   * column {@code lane}.
+   */
   List<String> missing(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();
     Optional<String> laneType = laneType(sql);

@@ -35,7 +35,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Computes the time from UTC_TIMESTAMP. UNIX_TIMESTAMP is not used, because it would be ambiguous during the hour that repeats when daylight saving time ends.
+   * Computes the time from UTC_TIMESTAMP. UNIX_TIMESTAMP is not used, because it would be ambiguous
+   * during the hour that repeats when daylight saving time ends.
    */
   @Override
   public String nowMicros() {
@@ -48,7 +49,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Returns LONGTEXT. The alternatives can change the data: the type JSON would round numbers, and TEXT silently truncates a long value unless sql_mode is strict.
+   * Returns LONGTEXT. The alternatives can change the data: the type JSON would round numbers, and
+   * TEXT silently truncates a long value unless sql_mode is strict.
    */
   @Override
   public String longTextType() {
@@ -78,7 +80,9 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Checks the digits with UNHEX. The condition has to be cheap, because it is part of a CHECK constraint of the outbox table, which the server also evaluates each time a row is marked as published.
+   * Checks the digits with UNHEX. The condition has to be cheap, because it is part of a CHECK
+   * constraint of the outbox table, which the server also evaluates each time a row is marked as
+   * published.
    */
   @Override
   public String isHex(String text, int digits) {
@@ -101,7 +105,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Orders unpublished rows by {@code position} alone. With the default order, {@code published_at, position}, MySQL would sort the whole backlog for each batch.
+   * Orders unpublished rows by {@code position} alone. With the default order, {@code published_at,
+   * position}, MySQL would sort the whole backlog for each batch.
    */
   @Override
   public String unpublishedOrder() {
@@ -174,7 +179,9 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     }
     String lost =
         "A crash of the machine can undo commits whose events are published or whose Kafka offsets are committed";
-    if (row.getInt(2) != 1 && row.getInt(2) != 3) { // 1 is durable, and so is MariaDB's value 3, which flushes even more often
+    if (row.getInt(2) != 1
+        && row.getInt(2)
+            != 3) { // 1 is durable, and so is MariaDB's value 3, which flushes even more often
       findings.add(
           new Finding(
               false,
@@ -209,7 +216,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Checks a table's engine and collation with SHOW CREATE TABLE. It does not query information_schema, because that would start the snapshot of the caller's transaction.
+   * Checks a table's engine and collation with SHOW CREATE TABLE. It does not query
+   * information_schema, because that would start the snapshot of the caller's transaction.
    */
   private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
     Matcher options = OPTIONS.matcher(definition(sql, table));
@@ -260,7 +268,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Finds the application's own tables that are not transactional. A rollback would undo a transaction's events, but not its changes to such a table.
+   * Finds the application's own tables that are not transactional. A rollback would undo a
+   * transaction's events, but not its changes to such a table.
    */
   List<Finding> checkOtherTables(Sql sql) throws SQLException {
     return sql.query(

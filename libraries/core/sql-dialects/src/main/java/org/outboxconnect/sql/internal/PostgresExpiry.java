@@ -14,7 +14,8 @@ public record PostgresExpiry(
     Connection connection, String table, String home, boolean isPartitioned) {
   /**
    * Finds the schema of an outbox's functions, and whether its table is partitioned. The functions
-   * must either have the same owner as the table, which is the case if that owner ran the migrations, or be on the search path.
+   * must either have the same owner as the table, which is the case if that owner ran the
+   * migrations, or be on the search path.
    */
   private static final String DESCRIBE =
       """
@@ -42,12 +43,18 @@ public record PostgresExpiry(
                     0));
   }
 
-  /** Sets {@code published_at} on the {@code RETAINED} rows that a CDC relay has delivered, and returns their number. */
+  /**
+   * Sets {@code published_at} on the {@code RETAINED} rows that a CDC relay has delivered, and
+   * returns their number.
+   */
   public long markPublished() throws SQLException {
     return repeat("SELECT %s.outbox_mark_published(outbox => ?::regclass)", table);
   }
 
-  /** Deletes expired rows and returns their number. For a partitioned outbox, it instead creates new partitions, drops expired ones, and returns 0. */
+  /**
+   * Deletes expired rows and returns their number. For a partitioned outbox, it instead creates new
+   * partitions, drops expired ones, and returns 0.
+   */
   public long cleanUp(Duration retention) throws SQLException {
     if (!isPartitioned) {
       return repeat(

@@ -9,14 +9,19 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Checks that the server accepts each kind of statement that a relay needs, by running the statements with a condition that matches no rows. Without this check, a relay that could read events but not mark them as published would send them again and again. These statements contain no data, so a finding can quote the server's error message without revealing event data.
+ * Checks that the server accepts each kind of statement that a relay needs, by running the
+ * statements with a condition that matches no rows. Without this check, a relay that could read
+ * events but not mark them as published would send them again and again. These statements contain
+ * no data, so a finding can quote the server's error message without revealing event data.
  */
 public record Rehearsal(Table outbox) {
 
   private static final int BINLOG_FORMAT_ERROR = 1665;
 
   /**
-   * Runs the statements, and returns a finding for the first one that the server rejects. A failure that the dialect recognizes as a specific {@code SqlFailure}, such as a missing privilege, is thrown for the caller to handle.
+   * Runs the statements, and returns a finding for the first one that the server rejects. A failure
+   * that the dialect recognizes as a specific {@code SqlFailure}, such as a missing privilege, is
+   * thrown for the caller to handle.
    */
   public Optional<Finding> run(Sql sql) throws SQLException {
     for (String text : statements(sql)) {

@@ -4,9 +4,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The value of column {@code instance} in {@code <outbox>_relay}. It consists of the relay's name and a digest of the relay's destination, which is its topic pattern and Kafka cluster. Relays compare these digests to check that they all send events to the same place. The digest shares this column because version 1 of the table has no column for it.
+ * The value of column {@code instance} in {@code <outbox>_relay}. It consists of the relay's name
+ * and a digest of the relay's destination, which is its topic pattern and Kafka cluster. Relays
+ * compare these digests to check that they all send events to the same place. The digest shares
+ * this column because version 1 of the table has no column for it.
  *
- * @param destination the digest of the destination, or 0 if the relay has not declared a destination
+ * @param destination the digest of the destination, or 0 if the relay has not declared a
+ *     destination
  */
 public record RelayName(String instance, int destination) {
 

@@ -13,19 +13,25 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.outboxconnect.sql.SqlFailure;
 
-/** Compares an existing table with the {@link Definition} of the same name, to tell a table that the migrations created from an unrelated table of the application. */
+/**
+ * Compares an existing table with the {@link Definition} of the same name, to tell a table that the
+ * migrations created from an unrelated table of the application.
+ */
 final class Shape {
 
   /**
-   * Matches the names of numeric types. Types are compared by name instead of by JDBC type code, because SQLite's driver reports every
-   * unknown type as numeric.
+   * Matches the names of numeric types. Types are compared by name instead of by JDBC type code,
+   * because SQLite's driver reports every unknown type as numeric.
    */
   private static final Pattern NUMERIC = Pattern.compile("(?i)\\w*(INT|NUM|DEC|SERIAL).*");
 
   private Shape() {}
 
   /**
-   * Whether the migrations can have created the table. Users add columns and widen types, so the check is lenient: the table must not be a view, and the columns that the definition declares as numbers must be numeric. If the table lacks a column of the definition, more than half of its columns must be in the definition.
+   * Whether the migrations can have created the table. Users add columns and widen types, so the
+   * check is lenient: the table must not be a view, and the columns that the definition declares as
+   * numbers must be numeric. If the table lacks a column of the definition, more than half of its
+   * columns must be in the definition.
    */
   static boolean matches(Sql sql, Definition definition) throws SQLException {
     return sql.read(
@@ -82,7 +88,8 @@ final class Shape {
     }
     try (ResultSet views =
         database.getTables(catalog, schema, stored.name(), new String[] {"VIEW"})) {
-      while (views.next()) { // Compare the names, because getTables treats an underscore as a wildcard.
+      while (views
+          .next()) { // Compare the names, because getTables treats an underscore as a wildcard.
         if (table.name().equalsIgnoreCase(views.getString("TABLE_NAME"))) {
           return true;
         }

@@ -26,14 +26,18 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Runs statements on a connection. A {@link Collection} parameter fills several placeholders. The exceptions that this class throws have the SQLSTATE of their {@link SqlFailure}, and their messages quote no values from statements or rows.
+ * Runs statements on a connection. A {@link Collection} parameter fills several placeholders. The
+ * exceptions that this class throws have the SQLSTATE of their {@link SqlFailure}, and their
+ * messages quote no values from statements or rows.
  *
- * @param pinsReads whether a query on a connection in autocommit is wrapped in a transaction, so that it reaches the primary server; see {@link #readingPrimary}
+ * @param pinsReads whether a query on a connection in autocommit is wrapped in a transaction, so
+ *     that it reaches the primary server; see {@link #readingPrimary}
  */
 public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) {
 
   /**
-   * The rule name of the {@link Finding} that reports a read-only server. A failover can resolve that problem.
+   * The rule name of the {@link Finding} that reports a read-only server. A failover can resolve
+   * that problem.
    */
   public static final String READ_ONLY_RULE = "read-only-server";
 
@@ -113,7 +117,9 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns the start of a DELETE statement that uses the primary key. On MySQL it forces that index, because with another plan the DELETE would wait for the uncommitted inserts of other transactions.
+   * Returns the start of a DELETE statement that uses the primary key. On MySQL it forces that
+   * index, because with another plan the DELETE would wait for the uncommitted inserts of other
+   * transactions.
    */
   public String deleteByKey(Table table) {
     return dialect instanceof MySqlDialect
@@ -146,7 +152,9 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Runs a statement, and returns the number of affected rows. The number can be lower than the number of matching rows, because MySQL's drivers can be set to count only the rows that changed.
+   * Runs a statement, and returns the number of affected rows. The number can be lower than the
+   * number of matching rows, because MySQL's drivers can be set to count only the rows that
+   * changed.
    */
   public int update(String sql, @Nullable Object... parameters) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
@@ -197,7 +205,10 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
     return index;
   }
 
-  /** Returns the exception to throw in place of the driver's exception, whose message may reveal the values of a row. */
+  /**
+   * Returns the exception to throw in place of the driver's exception, whose message may reveal the
+   * values of a row.
+   */
   public SQLException translate(SQLException error) {
     SqlFailure failure = dialect.classify(error);
     String text =
@@ -218,7 +229,10 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
         : new SQLException(text, state, error.getErrorCode());
   }
 
-  /** Whether MySQL's driver has refused to send a statement, because the connection is still streaming the result of an earlier query. */
+  /**
+   * Whether MySQL's driver has refused to send a statement, because the connection is still
+   * streaming the result of an earlier query.
+   */
   public static boolean isStreaming(SQLException error) {
     return error.getErrorCode() == 0
         && String.valueOf(error.getMessage()).startsWith("Streaming result set");

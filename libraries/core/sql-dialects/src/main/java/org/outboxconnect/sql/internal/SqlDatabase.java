@@ -14,8 +14,8 @@ import org.outboxconnect.sql.SqlFailure;
 
 /**
  * Runs short pieces of work in autocommit at READ COMMITTED, which takes no gap locks and sees no
- * uncommitted rows. The work relies on no state of a database session, and reads reach the primary, so pools and proxies
- * work. Thread-safe.
+ * uncommitted rows. The work relies on no state of a database session, and reads reach the primary,
+ * so pools and proxies work. Thread-safe.
  */
 public final class SqlDatabase implements AutoCloseable {
 
@@ -37,7 +37,8 @@ public final class SqlDatabase implements AutoCloseable {
    * Creates an instance that keeps the connections of a {@link UrlDataSource} open. Any other data
    * source is assumed to be a pool, and gets each connection back at once and unchanged.
    *
-   * @param timeout how long to wait for each response from the database; zero for the data source's own setting
+   * @param timeout how long to wait for each response from the database; zero for the data source's
+   *     own setting
    */
   public SqlDatabase(DataSource source, Duration timeout) {
     this.source = source;
@@ -59,7 +60,9 @@ public final class SqlDatabase implements AutoCloseable {
     for (;
         last != null && System.nanoTime() - last.sinceNanos > IDLE_NANOS;
         last = idle.pollFirst()) {
-      close(last.sql.connection()); // the server or a firewall may have dropped a connection that was idle this long
+      close(
+          last.sql.connection()); // the server or a firewall may have dropped a connection that was
+      // idle this long
     }
     Connection connection = last == null ? source.getConnection() : last.sql.connection();
     try {
@@ -96,7 +99,9 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   /**
-   * Makes the pool discard a connection. Without this, after a switchover the pool would keep lending connections that lead to the former primary, which is read-only, until those connections expire.
+   * Makes the pool discard a connection. Without this, after a switchover the pool would keep
+   * lending connections that lead to the former primary, which is read-only, until those
+   * connections expire.
    */
   private static void evict(Connection connection) {
     try (connection;
@@ -114,7 +119,10 @@ public final class SqlDatabase implements AutoCloseable {
     T on(Connection connection) throws SQLException;
   }
 
-  /** Runs the work on a connection from the pool, in autocommit at READ COMMITTED. It restores both settings before it gives the connection back. */
+  /**
+   * Runs the work on a connection from the pool, in autocommit at READ COMMITTED. It restores both
+   * settings before it gives the connection back.
+   */
   public static <T> T borrow(DataSource pool, Borrower<T> work) throws SQLException {
     try (Connection connection = pool.getConnection()) {
       boolean autoCommit = connection.getAutoCommit();
@@ -168,7 +176,8 @@ public final class SqlDatabase implements AutoCloseable {
     try {
       connection.setNetworkTimeout(Runnable::run, millis);
     } catch (SQLFeatureNotSupportedException optional) {
-      // The driver cannot set a network timeout, so its own timeout applies. That is safe: if a relay hangs, its time-limited claim on its buckets expires anyway.
+      // The driver cannot set a network timeout, so its own timeout applies. That is safe: if a
+      // relay hangs, its time-limited claim on its buckets expires anyway.
     }
   }
 

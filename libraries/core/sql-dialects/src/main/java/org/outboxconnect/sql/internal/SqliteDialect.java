@@ -27,8 +27,8 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Derives the bucket from the last two characters of the aggregate ID. SQLite has no hash function, and IDs differ
-   * most in their last characters.
+   * Derives the bucket from the last two characters of the aggregate ID. SQLite has no hash
+   * function, and IDs differ most in their last characters.
    */
   @Override
   public String bucketOf(String column) {
@@ -100,7 +100,8 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Returns no locking clause. SQLite needs none, because a transaction's write fails if another transaction has written since the first one read.
+   * Returns no locking clause. SQLite needs none, because a transaction's write fails if another
+   * transaction has written since the first one read.
    */
   @Override
   public String forUpdate() {

@@ -16,7 +16,8 @@ public record Table(@Nullable String schema, String name) {
       Pattern.compile("(?:([A-Za-z_]\\w{0,63})\\.)?([A-Za-z_]\\w{0,62})");
 
   /**
-   * The maximum length of an outbox's name. The names of the outbox's other tables and of its indexes add a suffix to this name, and must stay within MySQL's limit of 64 characters.
+   * The maximum length of an outbox's name. The names of the outbox's other tables and of its
+   * indexes add a suffix to this name, and must stay within MySQL's limit of 64 characters.
    */
   private static final int MAX_OUTBOX_LENGTH = 48;
 

@@ -19,7 +19,8 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Opens connections to a URL with the user's driver. It does not use DriverManager, which cannot see a driver in the folder of a Kafka Connect plugin.
+ * Opens connections to a URL with the user's driver. It does not use DriverManager, which cannot
+ * see a driver in the folder of a Kafka Connect plugin.
  */
 public final class UrlDataSource implements DataSource {
 
@@ -87,7 +88,9 @@ public final class UrlDataSource implements DataSource {
     properties.compute("user", (key, none) -> user);
     properties.compute("password", (key, none) -> password);
     if (url.scheme()
-        .matches("jdbc:(mysql|mariadb)")) { // without timeouts, these drivers wait forever for a server that hangs
+        .matches(
+            "jdbc:(mysql|mariadb)")) { // without timeouts, these drivers wait forever for a server
+      // that hangs
       properties.setProperty("connectTimeout", "10000");
       properties.setProperty("socketTimeout", "10000");
     }

@@ -18,7 +18,10 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Gives a bean of the starter another name if the application has taken its usual name, as an
- * application with its own outbox may have. A {@code @Bean} method has a fixed name, so this takes two steps. First, {@code Vacate} gives the application's bean definition a temporary name. Once the starter's beans are registered, {@code Restore} renames the starter's bean, and gives the application's bean its name back.
+ * application with its own outbox may have. A {@code @Bean} method has a fixed name, so this takes
+ * two steps. First, {@code Vacate} gives the application's bean definition a temporary name. Once
+ * the starter's beans are registered, {@code Restore} renames the starter's bean, and gives the
+ * application's bean its name back.
  */
 @AutoConfiguration(
     beforeName = {
@@ -60,7 +63,8 @@ public final class BeanNamesAutoConfiguration {
     public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
       if (beans instanceof DefaultListableBeanFactory factory
           && factory.isAllowBeanDefinitionOverriding()) {
-        return; // Rename nothing. An application that allows overriding may rely on one bean replacing the other.
+        return; // Rename nothing. An application that allows overriding may rely on one bean
+        // replacing the other.
       }
       for (String name : USUAL) {
         if (beans.containsBeanDefinition(name)) {
@@ -117,7 +121,8 @@ public final class BeanNamesAutoConfiguration {
     BeanDefinition definition = beans.getBeanDefinition(from);
     beans.removeBeanDefinition(from);
     beans.registerBeanDefinition(to, definition);
-    // If the renamed bean has @Bean methods, make their definitions refer to its new name. Spring's conditions must be able to find the types of those beans while the temporary name is in use.
+    // If the renamed bean has @Bean methods, make their definitions refer to its new name. Spring's
+    // conditions must be able to find the types of those beans while the temporary name is in use.
     Stream.of(beans.getBeanDefinitionNames())
         .map(beans::getBeanDefinition)
         .filter(made -> from.equals(made.getFactoryBeanName()))

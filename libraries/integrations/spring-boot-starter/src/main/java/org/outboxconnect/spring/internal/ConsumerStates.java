@@ -15,7 +15,10 @@ public interface ConsumerStates {
   /** Returns why each running consumer is delayed, by name. Those that make progress are absent. */
   Map<String, String> delays();
 
-  /** The topics that the starter's own consumers read under this consumer name, which is also their Kafka group. */
+  /**
+   * The topics that the starter's own consumers read under this consumer name, which is also their
+   * Kafka group.
+   */
   List<String> topicsOf(String consumer);
 
   /** Returns the listener that records a consumer's metrics. */

@@ -17,7 +17,10 @@ public final class DataSources {
 
   private DataSources() {}
 
-  /** Returns the data source that a transaction manager uses as the key when it binds its connection to the thread. */
+  /**
+   * Returns the data source that a transaction manager uses as the key when it binds its connection
+   * to the thread.
+   */
   public static DataSource resourceKey(DataSource source) {
     return source instanceof TransactionAwareDataSourceProxy proxy
         ? requireNonNull(proxy.getTargetDataSource())
@@ -58,7 +61,8 @@ public final class DataSources {
   }
 
   /**
-   * Returns the target that the router now selects on this thread; empty if the router rejects the thread's current lookup key.
+   * Returns the target that the router now selects on this thread; empty if the router rejects the
+   * thread's current lookup key.
    */
   public static Optional<Object> currentTarget(AbstractRoutingDataSource router) {
     try {

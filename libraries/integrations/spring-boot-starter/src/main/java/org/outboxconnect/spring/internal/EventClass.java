@@ -44,7 +44,9 @@ public final class EventClass {
           idReaders.add(event -> ReflectionUtils.getField(field, event));
         },
         field -> field.isAnnotationPresent(AggregateId.class));
-    if (idReaders.isEmpty()) { // Search methods only if no field matched, or a record component would count twice, as field and as accessor.
+    if (idReaders
+        .isEmpty()) { // Search methods only if no field matched, or a record component would count
+      // twice, as field and as accessor.
       for (Method method : ReflectionUtils.getUniqueDeclaredMethods(javaType)) {
         if (method.getParameterCount() == 0
             && !method.isBridge()
@@ -89,7 +91,10 @@ public final class EventClass {
                 .replace("${event_type}", type())));
   }
 
-  /** Returns the topic that the annotation names, or the aggregate type's topic if the annotation names none. */
+  /**
+   * Returns the topic that the annotation names, or the aggregate type's topic if the annotation
+   * names none.
+   */
   public String topic(BeanFactory beans, OutboxProperties properties) {
     return topic(beans).orElseGet(() -> properties.topicOf(aggregate()));
   }

@@ -21,7 +21,9 @@ public interface IdempotentConsumers {
   }
 
   /**
-   * Returns the containers to check before old inbox rows are pruned, because Kafka could still redeliver records to them. For a container that subscribes to a pattern, it asks Kafka for the matching topics, and throws if that fails.
+   * Returns the containers to check before old inbox rows are pruned, because Kafka could still
+   * redeliver records to them. For a container that subscribes to a pattern, it asks Kafka for the
+   * matching topics, and throws if that fails.
    */
   List<Reader> readers();
 
@@ -32,7 +34,8 @@ public interface IdempotentConsumers {
   List<String> unsafe();
 
   /**
-   * Calls the listeners of the record's topic, and returns whether there are any. The test kit uses this method to deliver records without Kafka.
+   * Calls the listeners of the record's topic, and returns whether there are any. The test kit uses
+   * this method to deliver records without Kafka.
    */
   boolean deliver(ConsumerRecord<Object, Object> record);
 

@@ -42,7 +42,9 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Call the default serializer of outbox-client, so that it throws first. Its exception names the missing library and reaches the user. The message of the exception below would not, because outbox-client hides the messages of other serializers.
+          // Call the default serializer of outbox-client, so that it throws first. Its exception
+          // names the missing library and reaches the user. The message of the exception below
+          // would not, because outbox-client hides the messages of other serializers.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },

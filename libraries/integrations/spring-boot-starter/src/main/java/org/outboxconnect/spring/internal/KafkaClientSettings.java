@@ -21,8 +21,9 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Translates {@code spring.kafka.*} and Spring Boot's connection details into client settings.
- * It does not use Boot's own {@code KafkaProperties}, because that class needs Spring Kafka, and its package differs between Boot 3 and 4.
+ * Translates {@code spring.kafka.*} and Spring Boot's connection details into client settings. It
+ * does not use Boot's own {@code KafkaProperties}, because that class needs Spring Kafka, and its
+ * package differs between Boot 3 and 4.
  */
 public final class KafkaClientSettings {
 
@@ -140,7 +141,8 @@ public final class KafkaClientSettings {
       return;
     }
     Method getClient = ClassUtils.getMethodIfAvailable(type, getter);
-    if (getClient == null) { // before Boot 3.5, the connection details contain only the bootstrap servers
+    if (getClient
+        == null) { // before Boot 3.5, the connection details contain only the bootstrap servers
       Method getServers = ClassUtils.getMethod(type, getter + "BootstrapServers");
       if (ReflectionUtils.invokeMethod(getServers, details) instanceof List<?> servers) {
         useServers(servers);

@@ -22,7 +22,10 @@ public record KafkaSendProperties(
     @DefaultValue List<String> topics,
     @DefaultValue("warn") OutsideTransaction outsideTransaction,
     @Nullable Boolean keepEventId) {
-  /** What to do with a send outside a writable transaction. Such a send is still a dual write, because it does not commit together with the application's data. */
+  /**
+   * What to do with a send outside a writable transaction. Such a send is still a dual write,
+   * because it does not commit together with the application's data.
+   */
   public enum OutsideTransaction {
     /** Store the record in a transaction of its own, and log the call site once. */
     WARN,

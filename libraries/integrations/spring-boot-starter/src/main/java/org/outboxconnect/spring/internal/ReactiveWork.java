@@ -23,7 +23,10 @@ public final class ReactiveWork {
 
   private ReactiveWork() {}
 
-  /** Warns whenever the application has an R2DBC connection factory, because the starter cannot tell whether the listener uses it. */
+  /**
+   * Warns whenever the application has an R2DBC connection factory, because the starter cannot tell
+   * whether the listener uses it.
+   */
   public static void warnIfPossible(String consumer, ListableBeanFactory beans) {
     ClassLoader loader = ReactiveWork.class.getClassLoader();
     if (ClassUtils.isPresent(CONNECTION_FACTORY, loader)

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 public final class Requests {
 
   /**
-   * How many stack frames are searched. The template's call is about 12 frames up the stack, and further if the application has added post-processors.
+   * How many stack frames are searched. The template's call is about 12 frames up the stack, and
+   * further if the application has added post-processors.
    */
   private static final int TEMPLATE_DEPTH = 42;
 
@@ -23,8 +24,9 @@ public final class Requests {
   private Requests() {}
 
   /**
-   * Runs a send. A request always has a header with a correlation ID. If the record has no headers other than trace headers, it cannot be a request, so {@link #isSending} skips
-   * its slow search of the stack during that send.
+   * Runs a send. A request always has a header with a correlation ID. If the record has no headers
+   * other than trace headers, it cannot be a request, so {@link #isSending} skips its slow search
+   * of the stack during that send.
    */
   public static <T> T send(Stream<String> headers, Callable<T> send) throws Exception {
     boolean outer = IS_POSSIBLE.get();

@@ -11,13 +11,17 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Every non-public member of Spring that the starter uses. A feature that first uses a member after the application has started calls {@link #verify} during the start, so that a missing member is noticed early. Classes are named in strings, because most of them belong to optional dependencies.
+ * Every non-public member of Spring that the starter uses. A feature that first uses a member after
+ * the application has started calls {@link #verify} during the start, so that a missing member is
+ * noticed early. Classes are named in strings, because most of them belong to optional
+ * dependencies.
  */
 public enum SpringInternals {
   ROUTER_TARGET("jdbc.datasource.lookup.AbstractRoutingDataSource", "determineTargetDataSource()"),
   /**
-   * Replaces the connection in a transaction's existing {@code ConnectionHolder}. The starter cannot bind a new holder instead, because the new holder would not share the rollback-only
-   * flag with the original.
+   * Replaces the connection in a transaction's existing {@code ConnectionHolder}. The starter
+   * cannot bind a new holder instead, because the new holder would not share the rollback-only flag
+   * with the original.
    */
   SET_CONNECTION("jdbc.datasource.ConnectionHolder", "setConnection(Connection)"),
   MANAGER_NAME("transaction.interceptor.TransactionAspectSupport", "transactionManagerBeanName"),
@@ -47,7 +51,10 @@ public enum SpringInternals {
     this.member = member;
   }
 
-  /** Creates the exception for a hook that is missing, or that this version of the framework does not call. A hook is a member or callback of Spring or Hibernate that the starter relies on. */
+  /**
+   * Creates the exception for a hook that is missing, or that this version of the framework does
+   * not call. A hook is a member or callback of Spring or Hibernate that the starter relies on.
+   */
   public static IllegalStateException broken(String hook) {
     return new IllegalStateException(
         "The starter's hook [%s] does not work with this version of Spring or Hibernate. [Hint: use the versions of a Spring Boot release that docs/compatibility.md lists]"

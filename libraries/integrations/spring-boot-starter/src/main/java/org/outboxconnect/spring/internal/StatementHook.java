@@ -68,7 +68,8 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    * Installs the action in the manager's current transaction. It does nothing unless that
    * transaction has a connection of this data source.
    *
-   * @param runsEarly whether to run the action now if Hibernate already has its connection, because the hook does not see the statements that run in Hibernate's {@code Session.doWork}
+   * @param runsEarly whether to run the action now if Hibernate already has its connection, because
+   *     the hook does not see the statements that run in Hibernate's {@code Session.doWork}
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
@@ -111,13 +112,16 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     String name = method.getName();
     if (name.equals("hashCode")) {
       return System.identityHashCode(proxy);
-    } else if (name.equals("equals")) { // The proxy must equal the original connection. If it did not, Spring would treat the connection as unrelated to the transaction, and close it.
+    } else if (name.equals(
+        "equals")) { // The proxy must equal the original connection. If it did not, Spring would
+      // treat the connection as unrelated to the transaction, and close it.
       return arguments != null
           && (proxy == arguments[0] || original.getConnection().equals(arguments[0]));
     } else if (name.equals("getTargetConnection")) {
       return original.getConnection();
     } else if (name.equals("close") && hasEnded) {
-      return null; // Ignore a close by a transaction callback, because the transaction manager closes the original connection.
+      return null; // Ignore a close by a transaction callback, because the transaction manager
+      // closes the original connection.
     } else if (STATEMENTS.contains(name)) {
       fire();
     }
@@ -129,7 +133,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Disables the hook and restores the original connection. The transaction manager must give the original back to its data source, and not the proxy, because the data source may compare connections by identity.
+   * Disables the hook and restores the original connection. The transaction manager must give the
+   * original back to its data source, and not the proxy, because the data source may compare
+   * connections by identity.
    */
   @Override
   public void afterCompletion(int status) {
@@ -196,7 +202,10 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
         try {
           if (runsEarly
               && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) { // skip a lazy proxy, which must not connect yet
+              && !hook.original
+                  .getConnection()
+                  .isWrapperFor(
+                      ConnectionProxy.class)) { // skip a lazy proxy, which must not connect yet
             hook.fire();
           }
         } catch (SQLException broken) {

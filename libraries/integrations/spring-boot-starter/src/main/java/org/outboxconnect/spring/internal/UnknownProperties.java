@@ -54,7 +54,9 @@ public final class UnknownProperties implements SmartInitializingSingleton {
     Set<String> unknown = new TreeSet<>();
     for (ConfigurationPropertySource source :
         ConfigurationPropertySources.get(context.getEnvironment())) {
-      // Among environment variables and system properties, report only names that begin like the starter's own properties, as listed in OWN_GROUP. Other names, such as OUTBOX_DB_PASSWORD, may be for other programs.
+      // Among environment variables and system properties, report only names that begin like the
+      // starter's own properties, as listed in OWN_GROUP. Other names, such as OUTBOX_DB_PASSWORD,
+      // may be for other programs.
       boolean isEnvironment =
           source.getUnderlyingSource() instanceof PropertySource<?> raw
               && raw.getName().startsWith("system");

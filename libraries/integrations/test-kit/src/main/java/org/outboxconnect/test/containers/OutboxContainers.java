@@ -95,8 +95,8 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Leaves the database empty, because an application's Flyway expects an empty schema on its first run. Call {@link #startRelay()} once
-   * the application has run the outbox migrations.
+   * Leaves the database empty, because an application's Flyway expects an empty schema on its first
+   * run. Call {@link #startRelay()} once the application has run the outbox migrations.
    */
   public synchronized OutboxContainers withEmptyDatabase() {
     installsSchema = false;
@@ -105,7 +105,8 @@ public final class OutboxContainers implements Startable {
 
   /**
    * Installs the outbox and the inbox in the schema {@code outbox_connect} instead of {@code
-   * public}, which stays empty for the application's Flyway. The Spring Boot starter finds the outbox and the inbox in {@code outbox_connect}.
+   * public}, which stays empty for the application's Flyway. The Spring Boot starter finds the
+   * outbox and the inbox in {@code outbox_connect}.
    */
   public synchronized OutboxContainers withOwnSchema() {
     schema = Installations.OWN_SCHEMA;
@@ -204,8 +205,10 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Whether a container engine is available. The Kafka and PostgreSQL containers below check this before they report their image name, and report the default name if there is no engine. Spring Boot asks each {@code @ServiceConnection} for that name even if the test was
-   * skipped, and Testcontainers needs an engine to answer.
+   * Whether a container engine is available. The Kafka and PostgreSQL containers below check this
+   * before they report their image name, and report the default name if there is no engine. Spring
+   * Boot asks each {@code @ServiceConnection} for that name even if the test was skipped, and
+   * Testcontainers needs an engine to answer.
    */
   private static boolean hasEngine() {
     return DockerClientFactory.instance().isDockerAvailable();

@@ -17,7 +17,10 @@ import org.outboxconnect.test.CommittedEvent;
 public final class StoredEvents {
   private StoredEvents() {}
 
-  /** Decodes a stored row. The caller parses the row's JSON column {@code headers}, and passes its entries as {@code members}. */
+  /**
+   * Decodes a stored row. The caller parses the row's JSON column {@code headers}, and passes its
+   * entries as {@code members}.
+   */
   public static CommittedEvent decode(OutboxWriter.Row row, Map<String, String> members) {
     Map<String, String> headers = new HashMap<>(members);
     PayloadFormat format = PayloadFormat.named(headers.remove(PayloadFormat.MARKER));

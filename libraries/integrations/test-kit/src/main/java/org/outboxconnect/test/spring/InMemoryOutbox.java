@@ -25,7 +25,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * An {@link Outbox} without a database, for unit tests and slices. It serializes and validates
- * events as the real outbox does, but needs no transaction. If an event is published in a transaction that rolls back, the event disappears. Payloads keep the whitespace and member order that the JSON mapper wrote, because no database normalizes them. Thread-safe.
+ * events as the real outbox does, but needs no transaction. If an event is published in a
+ * transaction that rolls back, the event disappears. Payloads keep the whitespace and member order
+ * that the JSON mapper wrote, because no database normalizes them. Thread-safe.
  */
 public final class InMemoryOutbox implements Outbox {
 
@@ -75,7 +77,10 @@ public final class InMemoryOutbox implements Outbox {
   private CommittedEvent stored(OutboxEvent event) {
     if (event
         .aggregateType()
-        .startsWith(Envelope.TYPE_PREFIX)) { // This event is a Kafka record that was sent through an OutboxProducer. Only its stored form has all parts of the record, so build the outbox row and decode that row.
+        .startsWith(
+            Envelope.TYPE_PREFIX)) { // This event is a Kafka record that was sent through an
+      // OutboxProducer. Only its stored form has all parts of the
+      // record, so build the outbox row and decode that row.
       return StoredEvents.decode(
           converter.writer().rows(List.of(event), Integer.MAX_VALUE).get(0),
           Map.of(PayloadFormat.MARKER, PayloadFormat.BYTES.marker()));
@@ -100,7 +105,10 @@ public final class InMemoryOutbox implements Outbox {
     return TypedEvents.read(committed(), type, codec);
   }
 
-  /** Returns the payloads of all events that explicitly name this topic, deserialized with the application's JSON mapper. */
+  /**
+   * Returns the payloads of all events that explicitly name this topic, deserialized with the
+   * application's JSON mapper.
+   */
   public <T> List<T> committed(String topic, Class<T> type) {
     return TypedEvents.read(committed(), topic, type, codec);
   }

@@ -22,7 +22,9 @@ final class InMemoryOutboxBeans {
   }
 
   /**
-   * Forwards the events of Spring's {@code publishEvent} to the outbox. The starter's own {@link EventForwarder} normally does that, but a test slice lacks it. If the starter's forwarder is present, this listener does nothing.
+   * Forwards the events of Spring's {@code publishEvent} to the outbox. The starter's own {@link
+   * EventForwarder} normally does that, but a test slice lacks it. If the starter's forwarder is
+   * present, this listener does nothing.
    */
   @Bean
   ApplicationListener<ApplicationEvent> inMemoryOutboxForwarder(ListableBeanFactory beans) {

@@ -13,7 +13,10 @@ import org.outboxconnect.spring.internal.BeanNames;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** Finds the application's inbox consumers in the Spring Boot starter's registry. It uses reflection, because that registry is not public API. */
+/**
+ * Finds the application's inbox consumers in the Spring Boot starter's registry. It uses
+ * reflection, because that registry is not public API.
+ */
 final class Listeners {
 
   record Consumer(

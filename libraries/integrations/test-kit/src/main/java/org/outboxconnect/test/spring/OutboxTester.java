@@ -57,13 +57,17 @@ public final class OutboxTester {
     return TypedEvents.read(committed(), type, codec);
   }
 
-  /** Returns the payloads of all events that explicitly name this topic, deserialized with the application's JSON mapper. */
+  /**
+   * Returns the payloads of all events that explicitly name this topic, deserialized with the
+   * application's JSON mapper.
+   */
   public <T> List<T> committed(String topic, Class<T> type) {
     return TypedEvents.read(committed(), topic, type, codec);
   }
 
   /**
-   * Returns all committed events in commit order. If an event holds only a reference to its payload, the payload is fetched from the {@link PayloadStore} bean.
+   * Returns all committed events in commit order. If an event holds only a reference to its
+   * payload, the payload is fetched from the {@link PayloadStore} bean.
    *
    * @throws AssertionError if the test's own transaction is still open
    */

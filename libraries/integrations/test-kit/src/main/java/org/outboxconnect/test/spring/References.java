@@ -10,14 +10,20 @@ import org.outboxconnect.client.PayloadStore;
 import org.outboxconnect.client.internal.PayloadReference;
 import org.outboxconnect.test.CommittedEvent;
 
-/** Fetches the payloads that the writer has put in a {@link PayloadStore}, leaving only a reference in the event. */
+/**
+ * Fetches the payloads that the writer has put in a {@link PayloadStore}, leaving only a reference
+ * in the event.
+ */
 final class References {
 
   private static final String CONTENT_TYPE = "content-type";
 
   private References() {}
 
-  /** Returns the event as a listener receives it, with the original payload and content type in place of the reference. */
+  /**
+   * Returns the event as a listener receives it, with the original payload and content type in
+   * place of the reference.
+   */
   static CommittedEvent resolve(CommittedEvent event, PayloadStore store) {
     if (!PayloadReference.CONTENT_TYPE.equals(event.headers().get(CONTENT_TYPE))) {
       return event;

@@ -44,7 +44,11 @@ final class TypedEvents {
         .toList();
   }
 
-  /** Returns the simple name of the payload's class, in lower case. For a record that was sent through a Kafka producer, the name comes from Spring Kafka's header {@code __TypeId__}. For any other event, it comes from the event type. */
+  /**
+   * Returns the simple name of the payload's class, in lower case. For a record that was sent
+   * through a Kafka producer, the name comes from Spring Kafka's header {@code __TypeId__}. For any
+   * other event, it comes from the event type.
+   */
   private static @Nullable String nameOf(CommittedEvent event) {
     String name =
         event.aggregateType().startsWith(Envelope.TYPE_PREFIX)
@@ -54,7 +58,9 @@ final class TypedEvents {
   }
 
   /**
-   * Adds a class and its sealed subtypes to the map. The key of a class with {@code @AggregateEvent} is its aggregate type and event type. The key of any other class is its simple name in lower case.
+   * Adds a class and its sealed subtypes to the map. The key of a class with
+   * {@code @AggregateEvent} is its aggregate type and event type. The key of any other class is its
+   * simple name in lower case.
    */
   private static <T> void addWithSubtypes(
       Class<? extends T> type, Map<List<String>, Class<? extends T>> classes) {

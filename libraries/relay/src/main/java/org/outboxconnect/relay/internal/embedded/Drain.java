@@ -22,7 +22,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks a closing relay while it publishes the events that were committed before the close, and
  * reports those that it leaves unpublished. Reading ends as soon as one read reaches the end of the
- * outbox, so other writers cannot prolong this phase, the <i>drain</i>. A <i>session</i> is the relay's access to the outbox ({@link StoreSession}), and a <i>peer</i> is another live relay of the same outbox.
+ * outbox, so other writers cannot prolong this phase, the <i>drain</i>. A <i>session</i> is the
+ * relay's access to the outbox ({@link StoreSession}), and a <i>peer</i> is another live relay of
+ * the same outbox.
  */
 final class Drain {
 
@@ -62,11 +64,14 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    boolean isDraining = hasBegun; // Checked before the call, because a read that began before the drain can miss the last commit.
+    boolean isDraining =
+        hasBegun; // Checked before the call, because a read that began before the drain can miss
+    // the last commit.
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
     } else if (method.getName().equals("rescan")) {
-      // A rescan makes the reads consider all unpublished events again, such as those whose sends were cancelled, so there may be more to read.
+      // A rescan makes the reads consider all unpublished events again, such as those whose sends
+      // were cancelled, so there may be more to read.
       hasReadAll = false;
     }
     try {
@@ -121,7 +126,8 @@ final class Drain {
   }
 
   /**
-   * Makes the next read query the database. Without this call, a store that seems idle may skip reads until the database notifies it of the last commit.
+   * Makes the next read query the database. Without this call, a store that seems idle may skip
+   * reads until the database notifies it of the last commit.
    */
   void expectEvents() {
     hasReadAll = false;
@@ -135,7 +141,10 @@ final class Drain {
   }
 
   /**
-   * Whether another relay would publish the remaining events. An embedded relay declares its Kafka cluster once it is connected, so a peer without a cluster normally cannot reach Kafka, and does not count. A Connect task, however, never declares a cluster. If no peer has declared one and this relay does not get all buckets, the peer is taken for such a task, and counts.
+   * Whether another relay would publish the remaining events. An embedded relay declares its Kafka
+   * cluster once it is connected, so a peer without a cluster normally cannot reach Kafka, and does
+   * not count. A Connect task, however, never declares a cluster. If no peer has declared one and
+   * this relay does not get all buckets, the peer is taken for such a task, and counts.
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();
@@ -167,7 +176,10 @@ final class Drain {
     }
   }
 
-  /** Counts the events that remain unpublished. Call it after the relay has marked its last events as published. */
+  /**
+   * Counts the events that remain unpublished. Call it after the relay has marked its last events
+   * as published.
+   */
   void countRest() throws StoreException {
     if (session == null || buckets == null || !ownsAll()) {
       return;

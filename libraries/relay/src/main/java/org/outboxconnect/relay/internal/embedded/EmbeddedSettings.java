@@ -9,7 +9,11 @@ import org.outboxconnect.records.internal.guard.UnknownKeys;
 import org.outboxconnect.relay.internal.engine.RelaySettings;
 import org.outboxconnect.relay.store.StoreSettings;
 
-/** The settings of the embedded relay. They are the {@link RelaySettings} that it shares with the polling connector, and settings such as topic creation, which Kafka Connect would apply for a connector. */
+/**
+ * The settings of the embedded relay. They are the {@link RelaySettings} that it shares with the
+ * polling connector, and settings such as topic creation, which Kafka Connect would apply for a
+ * connector.
+ */
 public final class EmbeddedSettings extends RelaySettings {
 
   /**
@@ -20,7 +24,8 @@ public final class EmbeddedSettings extends RelaySettings {
 
   /**
    * The default of the maximum poll interval. It is shorter than the connector's, because a commit
-   * wakes only the relay of the application instance that committed, and another instance may own the event's bucket.
+   * wakes only the relay of the application instance that committed, and another instance may own
+   * the event's bucket.
    */
   private static final String MAX_POLL_MILLIS = "200";
 
@@ -80,7 +85,10 @@ public final class EmbeddedSettings extends RelaySettings {
   }
 
   /**
-   * Whether one relay owns all buckets. By default, one relay does if explicit topics are configured and the store keeps the order of events across aggregates. An explicit topic is one that the event itself names, as a record from a {@code KafkaTemplate} does. The consumers of such a topic may rely on the order that a single producer gives.
+   * Whether one relay owns all buckets. By default, one relay does if explicit topics are
+   * configured and the store keeps the order of events across aggregates. An explicit topic is one
+   * that the event itself names, as a record from a {@code KafkaTemplate} does. The consumers of
+   * such a topic may rely on the order that a single producer gives.
    */
   @Override
   protected boolean wantsOneOwner(boolean keepsOrder) {

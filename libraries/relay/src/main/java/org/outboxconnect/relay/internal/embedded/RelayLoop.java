@@ -22,14 +22,19 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the embedded relay on its own thread, until it is closed. An {@link Engine} does the polling for as long as one database session ({@link StoreSession}) lasts. When that session ends, for example after a failure, this loop opens a new session with a new engine. */
+/**
+ * Runs the embedded relay on its own thread, until it is closed. An {@link Engine} does the polling
+ * for as long as one database session ({@link StoreSession}) lasts. When that session ends, for
+ * example after a failure, this loop opens a new session with a new engine.
+ */
 public final class RelayLoop implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayLoop.class);
   private static final long RECONNECT_SECONDS = 1;
 
   /**
-   * The retry delay after a problem that needs an operator. It is longer than {@link #RECONNECT_SECONDS}, because each attempt may send duplicates of events.
+   * The retry delay after a problem that needs an operator. It is longer than {@link
+   * #RECONNECT_SECONDS}, because each attempt may send duplicates of events.
    */
   private static final long RECHECK_SECONDS = 10;
 
@@ -96,7 +101,9 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Declares the topics and the Kafka cluster to which this relay sends, and fails if another live relay sends the same outbox elsewhere. This method waits for a connection to Kafka only if another relay has declared a cluster, with which this relay's cluster must be compared.
+   * Declares the topics and the Kafka cluster to which this relay sends, and fails if another live
+   * relay sends the same outbox elsewhere. This method waits for a connection to Kafka only if
+   * another relay has declared a cluster, with which this relay's cluster must be compared.
    */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
@@ -127,7 +134,8 @@ public final class RelayLoop implements AutoCloseable {
         try {
           pollOrWait();
         } catch (VirtualMachineError e) {
-          // Only note the error here. Handling it needs memory too and can fail, so the next iteration handles it, where a failure leads to another attempt.
+          // Only note the error here. Handling it needs memory too and can fail, so the next
+          // iteration handles it, where a failure leads to another attempt.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
@@ -156,7 +164,8 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Publishes the waiting events before the relay stops. If another live relay can take them over, this relay stops at once, so that a rolling restart does not wait.
+   * Publishes the waiting events before the relay stops. If another live relay can take them over,
+   * this relay stops at once, so that a rolling restart does not wait.
    */
   private void drain() throws StoreException, InterruptedException {
     followSettings();
@@ -165,7 +174,8 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        sender.closeProducer(); // If the producer stayed open, it could deliver old records after newer ones from the relay that takes over the buckets.
+        sender.closeProducer(); // If the producer stayed open, it could deliver old records after
+        // newer ones from the relay that takes over the buckets.
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
           return;
@@ -186,7 +196,9 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Reconnects to Kafka if the producer settings have changed. It also opens a new session, because events that are still in flight fail when the old producer is closed. The new session reads those events again.
+   * Reconnects to Kafka if the producer settings have changed. It also opens a new session, because
+   * events that are still in flight fail when the old producer is closed. The new session reads
+   * those events again.
    */
   private void followSettings() throws StoreException, InterruptedException {
     Engine current = engine;
@@ -230,7 +242,8 @@ public final class RelayLoop implements AutoCloseable {
       Engine current = engine;
       current = current == null ? open() : current;
       lacksKafka = !sender.connect();
-      if (lacksKafka) { // Do not poll, because polling acquires buckets, and an instance with wrong Kafka settings could not publish their events.
+      if (lacksKafka) { // Do not poll, because polling acquires buckets, and an instance with wrong
+        // Kafka settings could not publish their events.
         var unused = closed.await(KAFKA_RETRY_SECONDS, TimeUnit.SECONDS);
         return;
       }
@@ -258,7 +271,10 @@ public final class RelayLoop implements AutoCloseable {
       }
     } catch (StoreException | RuntimeException | LinkageError e) {
       if (!(e instanceof StoreException)) {
-        sender.closeProducer(); // The exception may come from a send, and the producer never reports the outcome of a send that has thrown. Start over with a new producer.
+        sender
+            .closeProducer(); // The exception may come from a send, and the producer never reports
+        // the outcome of a send that has thrown. Start over with a new
+        // producer.
       }
       closeEngine();
       var unused = closed.await(note(e), TimeUnit.SECONDS);
@@ -294,7 +310,8 @@ public final class RelayLoop implements AutoCloseable {
     } catch (RuntimeException e) {
       LOG.warn("Cannot close the session, which will expire", e);
     }
-    // This line is deliberately not in a finally block. If close() throws an OutOfMemoryError, the field stays set, so a later call closes the engine again and frees the buckets.
+    // This line is deliberately not in a finally block. If close() throws an OutOfMemoryError, the
+    // field stays set, so a later call closes the engine again and frees the buckets.
     engine = null;
   }
 

@@ -5,7 +5,10 @@ import org.outboxconnect.relay.RelayListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Catches a listener's exceptions, so that they do not disturb the relay. It logs only the first exception. */
+/**
+ * Catches a listener's exceptions, so that they do not disturb the relay. It logs only the first
+ * exception.
+ */
 final class SafeListener implements RelayListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(SafeListener.class);

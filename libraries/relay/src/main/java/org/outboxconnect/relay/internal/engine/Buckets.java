@@ -14,20 +14,26 @@ import org.outboxconnect.relay.store.StoreSession.Share;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tracks the buckets that a relay owns through its {@link StoreSession}, and acquires or releases buckets until it has its share. */
+/**
+ * Tracks the buckets that a relay owns through its {@link StoreSession}, and acquires or releases
+ * buckets until it has its share.
+ */
 public final class Buckets {
 
   private static final Logger LOG = LoggerFactory.getLogger(Buckets.class);
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How long a relay keeps a bucket that it is handing over, while it waits for Kafka to answer for the events that it has already sent. Events that are
-   * still in flight after this may be sent twice.
+   * How long a relay keeps a bucket that it is handing over, while it waits for Kafka to answer for
+   * the events that it has already sent. Events that are still in flight after this may be sent
+   * twice.
    */
   private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * The number of failed attempts to acquire buckets after which a warning is logged. By then, the database has ended the session of any relay whose machine has vanished, so a live relay must be holding the buckets.
+   * The number of failed attempts to acquire buckets after which a warning is logged. By then, the
+   * database has ended the session of any relay whose machine has vanished, so a live relay must be
+   * holding the buckets.
    */
   private static final int USUAL_ATTEMPTS = 30;
 
@@ -54,17 +60,27 @@ public final class Buckets {
     this.fixedShare = fixedShare;
   }
 
-  /** Returns the fixed share of the buckets for the Connect task with this index, out of {@code count} tasks. */
+  /**
+   * Returns the fixed share of the buckets for the Connect task with this index, out of {@code
+   * count} tasks.
+   */
   public static Buckets ofTask(int index, int count) {
     return new Buckets(new Share(index, count), LOG);
   }
 
-  /** Returns a share that changes so that the running relays divide the buckets equally, unless the settings ask for one relay to own all buckets. */
+  /**
+   * Returns a share that changes so that the running relays divide the buckets equally, unless the
+   * settings ask for one relay to own all buckets.
+   */
   public static Buckets balanced() {
     return new Buckets(null, LOG);
   }
 
-  /** Decides from the settings whether one relay owns all buckets. Logs a warning if the records of explicit topics, which are topics that the events name themselves, will keep their order only per key. */
+  /**
+   * Decides from the settings whether one relay owns all buckets. Logs a warning if the records of
+   * explicit topics, which are topics that the events name themselves, will keep their order only
+   * per key.
+   */
   void adapt(RelaySettings settings, boolean storeKeepsOrder) {
     takesAllOrNone = fixedShare == null && settings.wantsOneOwner(storeKeepsOrder);
     boolean isDivided = fixedShare == null ? !takesAllOrNone : fixedShare.count() > 1;
@@ -95,7 +111,10 @@ public final class Buckets {
     return owned;
   }
 
-  /** Takes and gives up buckets, at most once a second. Returns whether the set of buckets to read has changed. */
+  /**
+   * Takes and gives up buckets, at most once a second. Returns whether the set of buckets to read
+   * has changed.
+   */
   boolean refresh(StoreSession session, Destination destination, InFlight inFlight, long now)
       throws StoreException {
     releaseIfSettled(session, inFlight, now);
@@ -143,7 +162,11 @@ public final class Buckets {
   }
 
   /**
-   * Acquires all buckets or none, because reading only some would send their events ahead of the events in the other buckets. This relay does not register with the relays that divide the buckets, such as those of earlier releases. If it registered, they would leave a share free for it. It never takes only a share, so nobody would read those buckets. If two relays try at once, the relay that gets bucket 0 goes on to acquire the rest.
+   * Acquires all buckets or none, because reading only some would send their events ahead of the
+   * events in the other buckets. This relay does not register with the relays that divide the
+   * buckets, such as those of earlier releases. If it registered, they would leave a share free for
+   * it. It never takes only a share, so nobody would read those buckets. If two relays try at once,
+   * the relay that gets bucket 0 goes on to acquire the rest.
    */
   private boolean acquireAll(StoreSession session) throws StoreException {
     if (!owned.addAll(session.acquire(Set.of(0)))) {

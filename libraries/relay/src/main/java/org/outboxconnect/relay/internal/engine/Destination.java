@@ -8,9 +8,13 @@ import org.outboxconnect.relay.store.StoreException;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * Keeps the live relays of an outbox in agreement about its topics and Kafka cluster. The relays divide the events by aggregate, so if they disagreed, each would send its share to a different place.
+ * Keeps the live relays of an outbox in agreement about its topics and Kafka cluster. The relays
+ * divide the events by aggregate, so if they disagreed, each would send its share to a different
+ * place.
  *
- * <p>Each relay declares its destination to the others as a 32-bit digest, which fits the key of an advisory lock. The digest has 16 bits for the topic pattern and 16 bits for the cluster. The cluster's bits are 0 while the cluster is unknown.
+ * <p>Each relay declares its destination to the others as a 32-bit digest, which fits the key of an
+ * advisory lock. The digest has 16 bits for the topic pattern and 16 bits for the cluster. The
+ * cluster's bits are 0 while the cluster is unknown.
  */
 public final class Destination {
 
@@ -39,7 +43,9 @@ public final class Destination {
   }
 
   /**
-   * Declares this relay's destination to the other relays, unless it has already done so. If a live relay has another destination, this method fails before it declares anything, so that repeated attempts cannot make a correctly configured relay fail the same check.
+   * Declares this relay's destination to the other relays, unless it has already done so. If a live
+   * relay has another destination, this method fails before it declares anything, so that repeated
+   * attempts cannot make a correctly configured relay fail the same check.
    *
    * @param cluster the cluster's ID; null if this relay does not know it
    * @throws StoreException of the given {@code kind} if a live relay has another destination
@@ -55,7 +61,8 @@ public final class Destination {
     requireAgreement(own, kind);
     session.declare(own);
     declared = own;
-    requireAgreement(own, kind); // Check again, because another relay may have declared at the same time.
+    requireAgreement(
+        own, kind); // Check again, because another relay may have declared at the same time.
   }
 
   private void requireAgreement(int own, StoreException.Kind kind) throws StoreException {

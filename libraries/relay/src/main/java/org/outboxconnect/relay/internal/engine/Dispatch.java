@@ -13,7 +13,10 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
 
-/** Decides which of the outbox rows that the {@link Engine} has read are sent, and acts on their outcomes. An outcome is either Kafka's acknowledgement or a {@link Refusal}. */
+/**
+ * Decides which of the outbox rows that the {@link Engine} has read are sent, and acts on their
+ * outcomes. An outcome is either Kafka's acknowledgement or a {@link Refusal}.
+ */
 final class Dispatch {
 
   private final Outcomes outcomes = new Outcomes();
@@ -45,7 +48,8 @@ final class Dispatch {
   /**
    * Sends the rows of one batch.
    *
-   * @param probes events that are sent although their topics or partitions are unavailable, to test whether the outage has ended (see {@link Outages})
+   * @param probes events that are sent although their topics or partitions are unavailable, to test
+   *     whether the outage has ended (see {@link Outages})
    */
   void send(List<EventRow> rows, List<Event> probes) throws StoreException, InterruptedException {
     List<Message> sendable = new ArrayList<>(rows.size());
@@ -71,8 +75,9 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. A row that has become invalid
-   * counts as passing, so that it is retried and {@link #send} parks it again, with the violated rule as the reason.
+   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. A row
+   * that has become invalid counts as passing, so that it is retried and {@link #send} parks it
+   * again, with the violated rule as the reason.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =
@@ -109,7 +114,10 @@ final class Dispatch {
     return violation != null;
   }
 
-  /** Acts on the outcomes that have arrived, and returns whether any send was cancelled. The caller then has to request a rescan, which makes the next reads consider all unpublished events again. */
+  /**
+   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. The caller
+   * then has to request a rescan, which makes the next reads consider all unpublished events again.
+   */
   boolean settle(long maxMillis) throws StoreException, InterruptedException {
     boolean anyRefused = false;
     boolean anyCancelled = false;

@@ -16,7 +16,11 @@ import org.outboxconnect.relay.store.StoreSession.Batch;
 import org.outboxconnect.relay.store.StoreSession.Query;
 
 /**
- * Polls the outbox and relays the events of some buckets, for the life of one database session ({@link StoreSession}). The engine's <i>host</i>, which is a Connect task or the embedded relay, supplies the thread and the {@link Sender}. The engine reads events, sends them, and <i>marks</i> them as published once Kafka has acknowledged them. Its state ends with the session, and the next engine starts from what is stored in the database. One thread at a time uses it, except for
+ * Polls the outbox and relays the events of some buckets, for the life of one database session
+ * ({@link StoreSession}). The engine's <i>host</i>, which is a Connect task or the embedded relay,
+ * supplies the thread and the {@link Sender}. The engine reads events, sends them, and <i>marks</i>
+ * them as published once Kafka has acknowledged them. Its state ends with the session, and the next
+ * engine starts from what is stored in the database. One thread at a time uses it, except for
  * {@link #wakeUp}.
  */
 public final class Engine implements AutoCloseable {
@@ -31,7 +35,10 @@ public final class Engine implements AutoCloseable {
   private static final long MAX_FINISH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
-   * The interval of the periodic rescan, which makes the reads consider all unpublished events again. Normal reads skip <i>held</i> events, which {@link StoreSession#hold} has moved out of the range that reads examine. The rescan finds an event that became held while it was being replayed, which means queued to be published again, or that someone has held by hand.
+   * The interval of the periodic rescan, which makes the reads consider all unpublished events
+   * again. Normal reads skip <i>held</i> events, which {@link StoreSession#hold} has moved out of
+   * the range that reads examine. The rescan finds an event that became held while it was being
+   * replayed, which means queued to be published again, or that someone has held by hand.
    */
   private static final long RESCAN_NANOS = TimeUnit.HOURS.toNanos(1);
 
@@ -88,13 +95,16 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Acts on the acknowledgements and refusals that have arrived, and adds the next messages to the sender. Returns soon if there are no messages.
+   * Acts on the acknowledgements and refusals that have arrived, and adds the next messages to the
+   * sender. Returns soon if there are no messages.
    *
    * @return whether the sender was ready
    */
   public boolean poll() throws StoreException, InterruptedException {
     destination.declare(sender.cluster(), StoreException.Kind.TRANSIENT);
-    // Wait for the sender first, and only then act on the outcomes. A refusal can make the sender ready, and the events that are queued behind the refused event must be withdrawn before anything is sent.
+    // Wait for the sender first, and only then act on the outcomes. A refusal can make the sender
+    // ready, and the events that are queued behind the refused event must be withdrawn before
+    // anything is sent.
     boolean isReady = sender.awaitReady(MAX_WAIT_MILLIS);
     settle(0);
     if (buckets.refresh(session, destination, inFlight, time.nanos())) {
@@ -125,7 +135,10 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  /** Waits briefly until another batch fits the limit of events in flight, or until the next poll is due, and returns whether to read now. */
+  /**
+   * Waits briefly until another batch fits the limit of events in flight, or until the next poll is
+   * due, and returns whether to read now.
+   */
   private boolean awaitTurn() throws StoreException, InterruptedException {
     if (!hasRoom()) {
       marker.await();
@@ -153,13 +166,17 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Parks an event at once. The host normally reports a failed send through the receipt that accompanies each message. It calls this method for a refusal that it cannot report in that way.
+   * Parks an event at once. The host normally reports a failed send through the receipt that
+   * accompanies each message. It calls this method for a refusal that it cannot report in that way.
    */
   public void park(Outcomes.Receipt receipt, Refusal refusal) throws StoreException {
     dispatch.refused(receipt.event(), receipt.topic(), refusal, Refusal.Consequence.PARK);
   }
 
-  /** Whether the event was already parked when it was sent, which is the case when the relay automatically retries a parked event. */
+  /**
+   * Whether the event was already parked when it was sent, which is the case when the relay
+   * automatically retries a parked event.
+   */
   public boolean isParked(Outcomes.Receipt receipt) {
     return held.isParked(receipt.event());
   }
@@ -169,7 +186,9 @@ public final class Engine implements AutoCloseable {
    * the session still owned the buckets when it read the rows, and that the rows are durable.
    */
   private void read() throws StoreException, InterruptedException {
-    wakeUps.drainPermits(); // Discard pending wake-ups, because the query below finds the events that they announced.
+    wakeUps
+        .drainPermits(); // Discard pending wake-ups, because the query below finds the events that
+    // they announced.
     held.refresh(buckets.owned(), false);
     if (time.nanos() - nextRescanNanos >= 0) {
       nextRescanNanos = time.nanos() + RESCAN_NANOS;
@@ -245,8 +264,8 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Marks the acknowledged events as published, for use while the host is not calling {@link #poll}. Refusals are left for the next poll,
-   * because the host may be closing its producer.
+   * Marks the acknowledged events as published, for use while the host is not calling {@link
+   * #poll}. Refusals are left for the next poll, because the host may be closing its producer.
    */
   public void markAcknowledged() throws StoreException {
     marker.await();
@@ -257,9 +276,12 @@ public final class Engine implements AutoCloseable {
   }
 
   /**
-   * Marks the acknowledged events as published, after a brief wait for the events in flight. Refusals are ignored here, because the host may have closed its producer, which makes sends fail through no fault of the events.
+   * Marks the acknowledged events as published, after a brief wait for the events in flight.
+   * Refusals are ignored here, because the host may have closed its producer, which makes sends
+   * fail through no fault of the events.
    *
-   * @param waits whether to wait for the events in flight; false if the producer is known to be stuck
+   * @param waits whether to wait for the events in flight; false if the producer is known to be
+   *     stuck
    */
   public void finish(boolean waits) throws StoreException, InterruptedException {
     marker.await();

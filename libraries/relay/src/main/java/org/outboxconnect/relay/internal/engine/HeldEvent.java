@@ -4,7 +4,10 @@ import java.util.concurrent.TimeUnit;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked.State;
 
-/** An event that could not be published, and is being retried or is parked. This class counts the attempts to send the event. {@link HeldEvents} tracks all such events. */
+/**
+ * An event that could not be published, and is being retried or is parked. This class counts the
+ * attempts to send the event. {@link HeldEvents} tracks all such events.
+ */
 final class HeldEvent {
 
   private static final int MAX_BACKOFF_SECONDS = 64;
@@ -51,7 +54,9 @@ final class HeldEvent {
   }
 
   /**
-   * Counts a failed automatic retry. If {@code why} again names a failure in an SMT or a converter, the event keeps its original reason, because {@link #failedRetries} needs that reason to tell how many of the attempts were retries.
+   * Counts a failed automatic retry. If {@code why} again names a failure in an SMT or a converter,
+   * the event keeps its original reason, because {@link #failedRetries} needs that reason to tell
+   * how many of the attempts were retries.
    */
   void countFailedRetry(String why) {
     attempts++;
@@ -68,7 +73,9 @@ final class HeldEvent {
 
   /**
    * The number of attempts that is stored when the event is parked for a failure in an SMT or a
-   * converter. A failure that the connector could reproduce parks the event after one attempt. Any other failure parks it after all attempts. When a relay later loads the parked event, it subtracts this number from the stored attempts to count the automatic retries.
+   * converter. A failure that the connector could reproduce parks the event after one attempt. Any
+   * other failure parks it after all attempts. When a relay later loads the parked event, it
+   * subtracts this number from the stored attempts to count the automatic retries.
    */
   private int attemptsBeforeParking(int maxAttempts) {
     return reason.equals(Refusal.UNKNOWN_IN_CHAIN) ? maxAttempts : 1;

@@ -28,8 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the events that cannot be published, and the aggregates whose later events wait for them. In this class, a <i>held</i> event is an event that has failed, and is either being retried or parked. To <i>probe</i> a parked event is to run it through the SMTs and converters without sending it (see {@link ParkedRetries}). The store
- * records each attempt before it is made, so that a crash does not reset the count.
+ * Tracks the events that cannot be published, and the aggregates whose later events wait for them.
+ * In this class, a <i>held</i> event is an event that has failed, and is either being retried or
+ * parked. To <i>probe</i> a parked event is to run it through the SMTs and converters without
+ * sending it (see {@link ParkedRetries}). The store records each attempt before it is made, so that
+ * a crash does not reset the count.
  */
 public final class HeldEvents {
 
@@ -99,14 +102,18 @@ public final class HeldEvents {
 
   /**
    * Whether so many events are held that nothing new may be read. Reading continues up to the last
-   * held event, because an earlier {@link StoreSession} has already read that far, and the events before a held event have to be sent first.
+   * held event, because an earlier {@link StoreSession} has already read that far, and the events
+   * before a held event have to be sent first.
    */
   boolean isFull() {
     return held.size() >= MAX_EVENTS && session.hasReached(held.lastKey());
   }
 
   /**
-   * Reloads the parked events from the store, to learn which of them operators have released for a retry or discarded. It does so once a second while events are held, and less often if 100 or more are held. If a held event is gone, this method requests a rescan, which makes the next reads consider all unpublished events again, and so finds the events that have waited for it.
+   * Reloads the parked events from the store, to learn which of them operators have released for a
+   * retry or discarded. It does so once a second while events are held, and less often if 100 or
+   * more are held. If a held event is gone, this method requests a rescan, which makes the next
+   * reads consider all unpublished events again, and so finds the events that have waited for it.
    *
    * @param now whether to reload at once, even if no event is held or the interval has not passed
    */
@@ -133,7 +140,10 @@ public final class HeldEvents {
   }
 
   /**
-   * Converts a stored entry into a held event. An event that was parked because of its payload, or because it names a topic that is not allowed, may be checked again: during a rolling deployment, the relay that parked it may have had a shorter list of allowed topics, or may have run a version that has no such list.
+   * Converts a stored entry into a held event. An event that was parked because of its payload, or
+   * because it names a topic that is not allowed, may be checked again: during a rolling
+   * deployment, the relay that parked it may have had a shorter list of allowed topics, or may have
+   * run a version that has no such list.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
@@ -168,7 +178,9 @@ public final class HeldEvents {
   }
 
   /**
-   * Unblocks each aggregate that has no held event left. It also requests a rescan, because normal reads skip the events that have waited behind a held event. Without the rescan, a new event would be sent ahead of them.
+   * Unblocks each aggregate that has no held event left. It also requests a rescan, because normal
+   * reads skip the events that have waited behind a held event. Without the rescan, a new event
+   * would be sent ahead of them.
    */
   private void resumeAggregates() {
     session.rescan();
@@ -182,7 +194,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Returns the held events that are to be sent again or probed now. If the settings make later events wait behind a held event, an event is due only after the earlier ones of its aggregate.
+   * Returns the held events that are to be sent again or probed now. If the settings make later
+   * events wait behind a held event, an event is due only after the earlier ones of its aggregate.
    */
   List<Event> due(InFlight inFlight, Outages outages) {
     Predicate<Event> hasTurn =
@@ -205,8 +218,8 @@ public final class HeldEvents {
   }
 
   /**
-   * Starts a probe for each due row that is parked and has not passed a probe yet, and returns the other
-   * rows.
+   * Starts a probe for each due row that is parked and has not passed a probe yet, and returns the
+   * other rows.
    */
   List<EventRow> probeParked(
       List<EventRow> due, Function<EventRow, CompletableFuture<Boolean>> probe) {

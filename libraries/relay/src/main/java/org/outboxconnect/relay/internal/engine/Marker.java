@@ -19,16 +19,23 @@ import org.slf4j.LoggerFactory;
  * Marks acknowledged events as published, which ends their time in flight.
  *
  * <p>The update takes longer than reading and sending the events, so during a backlog most of it
- * runs on a second connection, beside the relay's main connection, the {@link StoreSession}. The second connection does not have to own any buckets, because an acknowledged event counts as published whoever owns its bucket. The session marks any events that the second connection fails to mark.
+ * runs on a second connection, beside the relay's main connection, the {@link StoreSession}. The
+ * second connection does not have to own any buckets, because an acknowledged event counts as
+ * published whoever owns its bucket. The session marks any events that the second connection fails
+ * to mark.
  */
 public final class Marker implements AutoCloseable {
 
   /**
-   * The minimum number of events to mark in the background. For fewer events, the additional commit on the second connection costs more time than working in parallel saves.
+   * The minimum number of events to mark in the background. For fewer events, the additional commit
+   * on the second connection costs more time than working in parallel saves.
    */
   public static final int BACKGROUND_MIN_EVENTS = 500;
 
-  /** When events are marked in the background, the session still marks one in this many itself. Because the session also reads, that share keeps both connections equally busy. */
+  /**
+   * When events are marked in the background, the session still marks one in this many itself.
+   * Because the session also reads, that share keeps both connections equally busy.
+   */
   private static final int SESSION_SHARE = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(Marker.class);
@@ -70,7 +77,9 @@ public final class Marker implements AutoCloseable {
     acknowledged.add(event);
   }
 
-  /** The number of acknowledged events that have not yet been passed to an update that marks them. */
+  /**
+   * The number of acknowledged events that have not yet been passed to an update that marks them.
+   */
   int size() {
     return acknowledged.size();
   }
@@ -91,9 +100,10 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Marks the acknowledged events, and commits synchronously in the session. That commit confirms that the rows just read are durable, so that they may be sent. The acknowledged events may be marked in
-   * the background, but only if the unmarked events, which a crash would send again, stay within
-   * the in-flight limit.
+   * Marks the acknowledged events, and commits synchronously in the session. That commit confirms
+   * that the rows just read are durable, so that they may be sent. The acknowledged events may be
+   * marked in the background, but only if the unmarked events, which a crash would send again, stay
+   * within the in-flight limit.
    *
    * @param nextEvents how many events are about to be sent
    */
@@ -118,14 +128,18 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Whether the acknowledged events can be marked after the next batch is sent, instead of before. They can if few events wait to be marked, and the next batch stays within the in-flight limit.
+   * Whether the acknowledged events can be marked after the next batch is sent, instead of before.
+   * They can if few events wait to be marked, and the next batch stays within the in-flight limit.
    */
   boolean canFollow(int nextEvents) {
     return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
   }
 
   /**
-   * Marks the acknowledged events, unless this method has just done so, in which case they are marked after a later read. Events that follow each other closely thus share a commit, which matters because each commit delays the next event. Marking is never deferred while there are {@link HeldEvents}, because marking such an event releases the events that wait behind it.
+   * Marks the acknowledged events, unless this method has just done so, in which case they are
+   * marked after a later read. Events that follow each other closely thus share a commit, which
+   * matters because each commit delays the next event. Marking is never deferred while there are
+   * {@link HeldEvents}, because marking such an event releases the events that wait behind it.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {
@@ -148,7 +162,10 @@ public final class Marker implements AutoCloseable {
     }
   }
 
-  /** Waits for the update that is running on the second connection, if any. If that update has failed, the session marks its events. */
+  /**
+   * Waits for the update that is running on the second connection, if any. If that update has
+   * failed, the session marks its events.
+   */
   void await() throws StoreException {
     if (!succeeded.join()) {
       succeeded = CompletableFuture.completedFuture(true);
@@ -161,7 +178,9 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Takes the acknowledged events for marking, and unparks any that are among the {@link HeldEvents}. If the session ends before the unparked events are marked, they are sent again like any other event.
+   * Takes the acknowledged events for marking, and unparks any that are among the {@link
+   * HeldEvents}. If the session ends before the unparked events are marked, they are sent again
+   * like any other event.
    */
   private List<Event> take() throws StoreException {
     List<Event> events = acknowledged;

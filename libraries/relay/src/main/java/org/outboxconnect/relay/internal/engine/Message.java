@@ -14,8 +14,10 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored; {@code format} decodes it into the record's value
- * @param original the parts of the original Kafka record, such as its key and its own headers, which precede the relay's; null unless a Kafka producer has written the event
- * @param timestampExpiry the time, in epoch milliseconds, after which the time of sending replaces the original record's timestamp; see {@link SendTimes#expiry}
+ * @param original the parts of the original Kafka record, such as its key and its own headers,
+ *     which precede the relay's; null unless a Kafka producer has written the event
+ * @param timestampExpiry the time, in epoch milliseconds, after which the time of sending replaces
+ *     the original record's timestamp; see {@link SendTimes#expiry}
  */
 public record Message(
     Outcomes.Receipt receipt,

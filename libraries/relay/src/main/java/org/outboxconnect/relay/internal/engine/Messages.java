@@ -14,7 +14,10 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 import org.outboxconnect.relay.store.EventRow;
 
-/** Converts outbox rows into messages for the polling relay. It applies the same validation rules and sets the same headers as the CDC relay's SMTs. */
+/**
+ * Converts outbox rows into messages for the polling relay. It applies the same validation rules
+ * and sets the same headers as the CDC relay's SMTs.
+ */
 public final class Messages {
 
   private final RowRules rules;
@@ -41,7 +44,10 @@ public final class Messages {
         : Violation.NOT_CARRIED;
   }
 
-  /** Converts a row into a message. The row must be valid, which means that {@link #violation(EventRow)} returns null for it. */
+  /**
+   * Converts a row into a message. The row must be valid, which means that {@link
+   * #violation(EventRow)} returns null for it.
+   */
   public Message of(EventRow row) {
     Columns columns = new Columns(row);
     PayloadFormat format = HeaderSet.formatOf(row.headers());

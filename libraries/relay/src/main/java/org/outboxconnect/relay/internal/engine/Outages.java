@@ -16,11 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The topics and partitions that refuse all events. Their events wait in the outbox. After each backoff, one of these events is sent to test whether the outage has ended. This class calls that event the <i>probe</i>. The other events follow only when Kafka has acknowledged the probe, so
+ * The topics and partitions that refuse all events. Their events wait in the outbox. After each
+ * backoff, one of these events is sent to test whether the outage has ended. This class calls that
+ * event the <i>probe</i>. The other events follow only when Kafka has acknowledged the probe, so
  * none can arrive out of order when the outage ends.
  *
- * <p>The first probe is found by a rescan, which reads the unpublished events again from the start, so it is the oldest event of its aggregate. Later
- * probes repeat that event, so their cost does not depend on how many wait.
+ * <p>The first probe is found by a rescan, which reads the unpublished events again from the start,
+ * so it is the oldest event of its aggregate. Later probes repeat that event, so their cost does
+ * not depend on how many wait.
  */
 final class Outages {
 
@@ -57,7 +60,8 @@ final class Outages {
   }
 
   /**
-   * The outages by aggregate type. All outages of one type assume the same number of partitions, so an event never belongs to more than one outage.
+   * The outages by aggregate type. All outages of one type assume the same number of partitions, so
+   * an event never belongs to more than one outage.
    */
   private final Map<@Nullable String, List<Outage>> byType = new HashMap<>();
 
@@ -84,7 +88,8 @@ final class Outages {
       if (!event.equals(known.probe)) {
         return;
       }
-      ofType.clear(); // The whole topic was suspended, but the probe's refusal names only one partition. Narrow the outage to that partition.
+      ofType.clear(); // The whole topic was suspended, but the probe's refusal names only one
+      // partition. Narrow the outage to that partition.
       session.rescan();
     } else if (!ofType.isEmpty() && ofType.get(0).partition.count() != partition.count()) {
       ofType.clear();
@@ -99,11 +104,15 @@ final class Outages {
   }
 
   /**
-   * Returns the probes that are due, so that the caller reads and sends them again. For an outage without a probe to repeat, this method requests a rescan, and the next query finds a new probe.
+   * Returns the probes that are due, so that the caller reads and sends them again. For an outage
+   * without a probe to repeat, this method requests a rescan, and the next query finds a new probe.
    *
-   * <p>Send them in the returned order, which lets the outages take turns. When one probe is refused, the probes that are queued behind it are withdrawn. In a fixed order, a topic that stays unavailable would therefore keep the other topics suspended.
+   * <p>Send them in the returned order, which lets the outages take turns. When one probe is
+   * refused, the probes that are queued behind it are withdrawn. In a fixed order, a topic that
+   * stays unavailable would therefore keep the other topics suspended.
    *
-   * @param isParked tells whether a probe is parked, in which case the event is retried on its own schedule and is not repeated as a probe
+   * @param isParked tells whether a probe is parked, in which case the event is retried on its own
+   *     schedule and is not repeated as a probe
    */
   List<Event> dueProbes(Predicate<Event> isParked) {
     List<Event> due = new ArrayList<>();
@@ -114,7 +123,8 @@ final class Outages {
             .toList()) {
       Event probe = outage.probe;
       if (probe != null && outage.repeatsProbe && !isParked.test(probe)) {
-        // Clear the flag, which sent() sets again. If the probe is not sent, another relay may have published it, and the cleared flag makes the next attempt look for a new probe.
+        // Clear the flag, which sent() sets again. If the probe is not sent, another relay may have
+        // published it, and the cleared flag makes the next attempt look for a new probe.
         outage.repeatsProbe = false;
         due.add(probe);
       } else {
@@ -127,7 +137,10 @@ final class Outages {
     return due;
   }
 
-  /** Keeps the given probes for the next attempt, after a query did not read them. Finding new probes instead would take a rescan. */
+  /**
+   * Keeps the given probes for the next attempt, after a query did not read them. Finding new
+   * probes instead would take a rescan.
+   */
   void keepProbes(List<Event> unread) {
     all()
         .filter(outage -> outage.probe != null && unread.contains(outage.probe))
@@ -147,7 +160,10 @@ final class Outages {
     all().forEach(outage -> outage.repeatsProbe = false);
   }
 
-  /** The aggregate types that a query has to leave out entirely, because their whole topic is unavailable. */
+  /**
+   * The aggregate types that a query has to leave out entirely, because their whole topic is
+   * unavailable.
+   */
   List<String> suspendedTypes() {
     return all()
         .filter(outage -> !outage.isScanning && outage.partition.equals(Partition.ALL))

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
 /**
- * Passes the outcome of each message, an acknowledgement or a refusal, from the producer's thread to the thread of the {@link Engine}. Each engine has its own queue, so an outcome that arrives after its engine was closed does not mark any event as published.
+ * Passes the outcome of each message, an acknowledgement or a refusal, from the producer's thread
+ * to the thread of the {@link Engine}. Each engine has its own queue, so an outcome that arrives
+ * after its engine was closed does not mark any event as published.
  */
 public final class Outcomes {
 

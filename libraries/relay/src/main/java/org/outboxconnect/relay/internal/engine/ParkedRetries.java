@@ -10,8 +10,11 @@ import java.util.function.Predicate;
 /**
  * Decides when a relay retries an event that is parked for a failure in an SMT or a converter.
  *
- * <p>A real retry that fails can stop or block the task. So the event is first <i>probed</i>: another thread runs it through the SMTs and converters without sending it. Probes are repeated as often as necessary, and the event is sent only when it has passed a probe. A real retry can still fail, because a probe can give a wrong result, and a probe that cannot be run counts as passed. The number of real retries is therefore limited. Not
- * thread-safe.
+ * <p>A real retry that fails can stop or block the task. So the event is first <i>probed</i>:
+ * another thread runs it through the SMTs and converters without sending it. Probes are repeated as
+ * often as necessary, and the event is sent only when it has passed a probe. A real retry can still
+ * fail, because a probe can give a wrong result, and a probe that cannot be run counts as passed.
+ * The number of real retries is therefore limited. Not thread-safe.
  *
  * @param <K> identifies an event
  */
@@ -52,7 +55,10 @@ public final class ParkedRetries<K> {
     this.ticker = ticker;
   }
 
-  /** Adds a parked event to the schedule. Does nothing if the event is already scheduled, has no retry left, or was parked for a reason other than a failure in an SMT or a converter. */
+  /**
+   * Adds a parked event to the schedule. Does nothing if the event is already scheduled, has no
+   * retry left, or was parked for a reason other than a failure in an SMT or a converter.
+   */
   public void add(K event, String reason, int failedRetries) {
     if (Refusal.isReasonInChain(reason) && failedRetries < MAX_RETRIES) {
       long now = ticker.nanos();
@@ -125,7 +131,8 @@ public final class ParkedRetries<K> {
   }
 
   /**
-   * Makes an entry wait for half as long as it has existed, within the backoff's limits. Once a fault has ended, the event therefore waits for at most half the fault's duration.
+   * Makes an entry wait for half as long as it has existed, within the backoff's limits. Once a
+   * fault has ended, the event therefore waits for at most half the fault's duration.
    */
   private Entry backedOff(Entry entry) {
     long now = ticker.nanos();

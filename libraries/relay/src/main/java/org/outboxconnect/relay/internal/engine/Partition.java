@@ -26,7 +26,10 @@ public record Partition(int index, int count) {
     return (murmur2(key) & Integer.MAX_VALUE) % count;
   }
 
-  /** MurmurHash2 with Kafka's seed. It is implemented here because Kafka's client has no public API for it. */
+  /**
+   * MurmurHash2 with Kafka's seed. It is implemented here because Kafka's client has no public API
+   * for it.
+   */
   private static int murmur2(byte[] key) {
     ByteBuffer rest = ByteBuffer.wrap(key).order(ByteOrder.LITTLE_ENDIAN);
     int hash = SEED ^ key.length;

@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 
 /**
- * Why a record was not published. Under Kafka Connect, the producer's error can be added after the refusal was created (see {@link #explain}), so a refusal is complete only once the worker has moved on to the next record.
+ * Why a record was not published. Under Kafka Connect, the producer's error can be added after the
+ * refusal was created (see {@link #explain}), so a refusal is complete only once the worker has
+ * moved on to the next record.
  */
 public final class Refusal {
 
@@ -36,7 +38,10 @@ public final class Refusal {
 
   /** What the relay does with the refused event. */
   public enum Consequence {
-    /** The event waits with all others of its topic or partition. Such a refusal is called an <i>outage</i>. */
+    /**
+     * The event waits with all others of its topic or partition. Such a refusal is called an
+     * <i>outage</i>.
+     */
     SUSPEND_TOPIC,
     /** The event is retried without limit, because nothing shows that it is at fault. */
     RETRY,
@@ -89,8 +94,10 @@ public final class Refusal {
   }
 
   /**
-   * Whether the stored reason of a parked event stands for a failure in an SMT or a converter.
-   * Such a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons can be told apart: validation rules have names in lower case, and Kafka refuses a record only with one of a few known exceptions.
+   * Whether the stored reason of a parked event stands for a failure in an SMT or a converter. Such
+   * a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons can
+   * be told apart: validation rules have names in lower case, and Kafka refuses a record only with
+   * one of a few known exceptions.
    */
   static boolean isReasonInChain(String reason) {
     boolean isException = !reason.isEmpty() && Character.isUpperCase(reason.charAt(0));

@@ -16,7 +16,10 @@ import org.outboxconnect.records.internal.header.HeaderSelection;
 import org.outboxconnect.records.internal.header.SendTimes;
 import org.outboxconnect.relay.store.StoreSettings;
 
-/** The settings of the polling {@link Engine}. Its two <i>hosts</i>, the polling connector and the embedded relay, accept them under the same keys. */
+/**
+ * The settings of the polling {@link Engine}. Its two <i>hosts</i>, the polling connector and the
+ * embedded relay, accept them under the same keys.
+ */
 public class RelaySettings extends AbstractConfig {
 
   public static final String TABLE_CONFIG = "table";
@@ -69,12 +72,15 @@ public class RelaySettings extends AbstractConfig {
   private static final String WAIT = "wait";
 
   /**
-   * The margin in the size limit of a stored event. That limit is twice the size limit of a record, plus this margin, which leaves room
-   * for Base64 and for headers that are not sent.
+   * The margin in the size limit of a stored event. That limit is twice the size limit of a record,
+   * plus this margin, which leaves room for Base64 and for headers that are not sent.
    */
   private static final long STORED_MARGIN_BYTES = 1024 * 1024;
 
-  /** A topic name that no event may have, because the CDC relay may send invalid events to this topic. */
+  /**
+   * A topic name that no event may have, because the CDC relay may send invalid events to this
+   * topic.
+   */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
   /** Adds the engine's keys to a host's definition. */
@@ -216,9 +222,11 @@ public class RelaySettings extends AbstractConfig {
   }
 
   /**
-   * Whether one relay should own all buckets. This applies only to a host that normally divides the buckets among the running relays.
+   * Whether one relay should own all buckets. This applies only to a host that normally divides the
+   * buckets among the running relays.
    *
-   * @param keepsOrder whether this store returns the events of different aggregates in order if one relay owns all buckets
+   * @param keepsOrder whether this store returns the events of different aggregates in order if one
+   *     relay owns all buckets
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;

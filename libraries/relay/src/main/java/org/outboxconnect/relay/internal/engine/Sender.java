@@ -6,7 +6,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
-/** Passes the messages of the polling {@link Engine} to Kafka. The engine's <i>host</i>, which is a Connect task or the embedded relay, implements it. Only the engine's thread calls it. */
+/**
+ * Passes the messages of the polling {@link Engine} to Kafka. The engine's <i>host</i>, which is a
+ * Connect task or the embedded relay, implements it. Only the engine's thread calls it.
+ */
 public interface Sender {
 
   /** Waits up to {@code maxMillis} until messages can be sent, and returns whether they can. */
@@ -18,12 +21,16 @@ public interface Sender {
   }
 
   /**
-   * Sends messages in this order, now or later, and reports the outcome of each through {@link Outcomes.Receipt#settle}. After a refusal,
-   * it must not send later messages of that aggregate until {@link #awaitReady} has returned.
+   * Sends messages in this order, now or later, and reports the outcome of each through {@link
+   * Outcomes.Receipt#settle}. After a refusal, it must not send later messages of that aggregate
+   * until {@link #awaitReady} has returned.
    */
   void add(List<Message> messages) throws InterruptedException;
 
-  /** Removes the queued messages that match, without reporting an outcome for them, and returns their events. */
+  /**
+   * Removes the queued messages that match, without reporting an outcome for them, and returns
+   * their events.
+   */
   default List<Event> withdraw(Predicate<Event> unwanted) {
     return List.of();
   }
@@ -37,13 +44,18 @@ public interface Sender {
   }
 
   /**
-   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If not, the engine skips the event, and the sender is responsible for reporting that it was skipped.
+   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If
+   * not, the engine skips the event, and the sender is responsible for reporting that it was
+   * skipped.
    */
   default boolean admitsTestEvent(Message message) throws InterruptedException {
     return true;
   }
 
-  /** Runs the message through the host's SMTs and converters without sending it. The future tells whether the message has passed them. */
+  /**
+   * Runs the message through the host's SMTs and converters without sending it. The future tells
+   * whether the message has passed them.
+   */
   default CompletableFuture<Boolean> probe(Message message) {
     return CompletableFuture.completedFuture(true);
   }

@@ -14,7 +14,10 @@ import org.outboxconnect.relay.store.StoreProvider;
 import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 
-/** Creates the {@link OutboxStore} for a database, with the provider on the class path that supports it. */
+/**
+ * Creates the {@link OutboxStore} for a database, with the provider on the class path that supports
+ * it.
+ */
 public final class Stores {
 
   private static final String HINT =

@@ -11,7 +11,11 @@ public interface Ticker {
     return System.currentTimeMillis();
   }
 
-  /** Returns how long the caller should really block in order to wait for {@code millis}. The system clock returns the argument. A simulated clock advances its own time instead of making the caller block. */
+  /**
+   * Returns how long the caller should really block in order to wait for {@code millis}. The system
+   * clock returns the argument. A simulated clock advances its own time instead of making the
+   * caller block.
+   */
   default long blockFor(long millis) {
     return millis;
   }

@@ -11,7 +11,8 @@ final class Cluster implements AutoCloseable {
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How long Kafka may be silent before it counts as unreachable. By then, two probes in a row have failed. A probe here is the periodic request for the cluster's ID.
+   * How long Kafka may be silent before it counts as unreachable. By then, two probes in a row have
+   * failed. A probe here is the periodic request for the cluster's ID.
    */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
@@ -75,7 +76,8 @@ final class Cluster implements AutoCloseable {
     try {
       var unused = admin.cluster().thenApply(this::identified);
     } catch (KafkaException unresolvable) {
-      // The admin client could not be created, for example because no broker's name resolves. This counts as a probe without an answer.
+      // The admin client could not be created, for example because no broker's name resolves. This
+      // counts as a probe without an answer.
     }
   }
 

@@ -10,7 +10,11 @@ import org.outboxconnect.relay.internal.engine.Outcomes.Receipt;
 import org.outboxconnect.relay.internal.engine.Partition;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
-/** Tracks the topics and partitions that are failing. A topic or partition is failing if its last send ended in an <i>outage</i>, which is a refusal that would have hit any other record for that topic or partition too. Thread-safe. */
+/**
+ * Tracks the topics and partitions that are failing. A topic or partition is failing if its last
+ * send ended in an <i>outage</i>, which is a refusal that would have hit any other record for that
+ * topic or partition too. Thread-safe.
+ */
 final class FailingTopics {
 
   /** The events of one type that a topic, or one of its partitions, does not accept. */
@@ -29,7 +33,8 @@ final class FailingTopics {
     if (refusal != null && refusal.isOutage()) {
       Outage current =
           new Outage(receipt.event().aggregateType(), receipt.topic(), refusal.partition());
-      // Add the new entry before removing the old ones, so that another thread never sees the outage as ended.
+      // Add the new entry before removing the old ones, so that another thread never sees the
+      // outage as ended.
       causes.put(current, refusal.cause());
       causes.keySet().removeIf(outage -> outage.concerns(receipt) && !outage.equals(current));
     } else if (refusal == null && !causes.isEmpty()) {
@@ -37,7 +42,10 @@ final class FailingTopics {
     }
   }
 
-  /** Whether the message goes to a failing topic or partition, and so is sent only to test whether the outage has ended. */
+  /**
+   * Whether the message goes to a failing topic or partition, and so is sent only to test whether
+   * the outage has ended.
+   */
   boolean contains(Receipt receipt) {
     return !causes.isEmpty()
         && causes.keySet().stream().anyMatch(outage -> outage.concerns(receipt));

@@ -45,7 +45,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * If the producer splits more batches than this between two periodic checks, this sender reduces the batch size. Kafka clients up to 4.1 split and retry a batch without end if it exceeds the topic's limit.
+   * If the producer splits more batches than this between two periodic checks, this sender reduces
+   * the batch size. Kafka clients up to 4.1 split and retry a batch without end if it exceeds the
+   * topic's limit.
    */
   private static final int MAX_SPLITS_PER_CHECK = 20;
 
@@ -69,7 +71,8 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   /**
    * Checks the settings, and does not wait for the brokers.
    *
-   * @param errors is called with the description of each publish error, so that the error is counted
+   * @param errors is called with the description of each publish error, so that the error is
+   *     counted
    * @throws IllegalArgumentException if the settings are invalid
    */
   public KafkaSender(
@@ -85,7 +88,11 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     try {
       settings.newProducer(batchBytes).close(Duration.ZERO);
     } catch (KafkaException e) {
-      if (!describe(e).contains("No resolvable")) { // An unresolvable host name is not treated as an invalid setting, because a broker's DNS name can vanish while the broker is down.
+      if (!describe(e)
+          .contains(
+              "No resolvable")) { // An unresolvable host name is not treated as an invalid setting,
+        // because a broker's DNS name can vanish while the broker is
+        // down.
         throw new IllegalArgumentException(describe(e));
       }
     }
@@ -120,7 +127,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each topic in the configured list of outbox topics that is missing or may not be written to. Nothing else would reveal a misspelled name in the list, because the application's sends to the real topic bypass the outbox and still arrive.
+   * Warns about each topic in the configured list of outbox topics that is missing or may not be
+   * written to. Nothing else would reveal a misspelled name in the list, because the application's
+   * sends to the real topic bypass the outbox and still arrive.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -146,7 +155,10 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return cluster.isUnreachable();
   }
 
-  /** Closes the producer, and abandons the messages in flight. This sender then counts as disconnected until {@link #connect} succeeds again. */
+  /**
+   * Closes the producer, and abandons the messages in flight. This sender then counts as
+   * disconnected until {@link #connect} succeeds again.
+   */
   public void disconnect() {
     hasConnected = false;
     closeProducer();
@@ -155,7 +167,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * The cluster's ID. It is null while this sender is disconnected, because a relay that is stopping leaves its remaining events to a relay that has declared a cluster, and this relay could not publish them.
+   * The cluster's ID. It is null while this sender is disconnected, because a relay that is
+   * stopping leaves its remaining events to a relay that has declared a cluster, and this relay
+   * could not publish them.
    */
   @Override
   public @Nullable String cluster() {
@@ -202,7 +216,8 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      closeProducer(); // Closing waits until the producer has cancelled all its messages. No event may be read again while a later event still awaits its cancellation.
+      closeProducer(); // Closing waits until the producer has cancelled all its messages. No event
+      // may be read again while a later event still awaits its cancellation.
       if (current.owesOutcomes()) {
         throw abandonSession();
       }
@@ -228,7 +243,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Disconnects, and returns an exception that makes the relay close its database session and start again. If the session continued, the events without an outcome would stay in flight, and later events would arrive before them.
+   * Disconnects, and returns an exception that makes the relay close its database session and start
+   * again. If the session continued, the events without an outcome would stay in flight, and later
+   * events would arrive before them.
    */
   private IllegalStateException abandonSession() {
     disconnect();
@@ -276,15 +293,16 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight. Call it after a poll that found the sender
-   * ready.
+   * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
+   * Call it after a poll that found the sender ready.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
     Map<String, Integer> partitions = new HashMap<>();
     hasRefused = false;
     int sent = 0;
-    // Stop as soon as a message is refused because of an outage, since each further message could block until its own timeout.
+    // Stop as soon as a message is refused because of an outage, since each further message could
+    // block until its own timeout.
     while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
       Message message = queue.remove();
       try {
@@ -310,13 +328,17 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Creates the topic if it is missing. If this were left to the first send, the broker would create the topic with its own defaults instead of the relay's settings.
+   * Creates the topic if it is missing. If this were left to the first send, the broker would
+   * create the topic with its own defaults instead of the relay's settings.
    */
   private void createIfMissing(String topic) throws ExecutionException, InterruptedException {
     if (!existingTopics.contains(topic)) {
       try {
         cluster.admin().createIfMissing(newTopic.apply(topic));
-      } catch (KafkaException e) { // Wrap the exception, because OrderedProducer treats a plain KafkaException as a cancelled send instead of a failure.
+      } catch (
+          KafkaException
+              e) { // Wrap the exception, because OrderedProducer treats a plain KafkaException as a
+        // cancelled send instead of a failure.
         throw new IllegalStateException(e);
       }
       existingTopics.add(topic);

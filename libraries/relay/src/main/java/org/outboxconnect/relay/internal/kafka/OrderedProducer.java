@@ -29,7 +29,10 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /**
  * A producer that never lets an event arrive ahead of a failed one of its aggregate.
  *
- * <p>A plain Kafka producer goes on sending after a record has been refused or has expired. This class cancels the aggregate's later messages instead. If such a message is already in the Kafka producer's buffer, the only way to cancel it is to close the producer from its callback, which cancels all other buffered messages too.
+ * <p>A plain Kafka producer goes on sending after a record has been refused or has expired. This
+ * class cancels the aggregate's later messages instead. If such a message is already in the Kafka
+ * producer's buffer, the only way to cancel it is to close the producer from its callback, which
+ * cancels all other buffered messages too.
  */
 final class OrderedProducer {
 
@@ -38,22 +41,27 @@ final class OrderedProducer {
 
   /**
    * How long the producer may report no outcome before it counts as silent. This is longer than the
-   * delivery timeout, within which a working producer reports the success or failure of each message.
+   * delivery timeout, within which a working producer reports the success or failure of each
+   * message.
    */
   private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
 
   private static final int ANY_PARTITION = -1;
 
   /**
-   * A message in flight. A <i>probe</i>, which is a message that tests whether an outage has ended, has the size 0. It can stay in flight for the whole outage, and must not use up the {@link SendWindow}.
+   * A message in flight. A <i>probe</i>, which is a message that tests whether an outage has ended,
+   * has the size 0. It can stay in flight for the whole outage, and must not use up the {@link
+   * SendWindow}.
    *
-   * @param ownIndex the index of the message's partition; null if the aggregate ID determines the partition
+   * @param ownIndex the index of the message's partition; null if the aggregate ID determines the
+   *     partition
    */
   private record Sent(
       Receipt receipt, String aggregate, int partitions, @Nullable Integer ownIndex, int size) {
     /**
      * The part of the topic that has to wait if this message fails. It is the whole topic unless
-     * the aggregate ID determines the partition, because the relay selects the events that wait only by their aggregate IDs.
+     * the aggregate ID determines the partition, because the relay selects the events that wait
+     * only by their aggregate IDs.
      */
     Partition partition() {
       return ownIndex == null
@@ -80,7 +88,8 @@ final class OrderedProducer {
   /**
    * Takes over a producer.
    *
-   * @param onOutcome is called with each message's refusal, or with null if Kafka has acknowledged the message; it is not called for a cancelled message
+   * @param onOutcome is called with each message's refusal, or with null if Kafka has acknowledged
+   *     the message; it is not called for a cancelled message
    */
   OrderedProducer(
       Producer<byte[], Message> producer, BiConsumer<Receipt, @Nullable Refusal> onOutcome) {
@@ -93,13 +102,17 @@ final class OrderedProducer {
     return isBroken;
   }
 
-  /** Whether outcomes are overdue, as when an {@link OutOfMemoryError} has ended the Kafka producer's I/O thread. */
+  /**
+   * Whether outcomes are overdue, as when an {@link OutOfMemoryError} has ended the Kafka
+   * producer's I/O thread.
+   */
   synchronized boolean isSilent() {
     return owesOutcomes() && System.nanoTime() - progressNanos > MAX_SILENCE_NANOS;
   }
 
   /**
-   * Whether any sent message still lacks its outcome. If a message still lacks it after {@link #close}, the producer's I/O thread had died, and the outcome never arrives.
+   * Whether any sent message still lacks its outcome. If a message still lacks it after {@link
+   * #close}, the producer's I/O thread had died, and the outcome never arrives.
    */
   synchronized boolean owesOutcomes() {
     return !unsettled.isEmpty();
@@ -110,7 +123,9 @@ final class OrderedProducer {
   }
 
   /**
-   * Waits for room in the window, and returns whether messages can be sent. It also forgets which aggregates have had a failure, and so stops cancelling their messages. Before it sends again, the caller must therefore process all outcomes, and hold those aggregates back itself.
+   * Waits for room in the window, and returns whether messages can be sent. It also forgets which
+   * aggregates have had a failure, and so stops cancelling their messages. Before it sends again,
+   * the caller must therefore process all outcomes, and hold those aggregates back itself.
    */
   synchronized boolean awaitRoom(long maxMillis) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(maxMillis);
@@ -201,7 +216,8 @@ final class OrderedProducer {
       boolean isLast = lastOfAggregate.remove(sent.aggregate, sent);
       Refusal refusal = error == null ? null : refusalOf(sent, error, isFatal);
       // Records that the application wrote through a Kafka producer keep their order across keys
-      // too, so an outage must cancel the later ones. This does not apply to a probe (size 0), because nothing is sent behind it.
+      // too, so an outage must cancel the later ones. This does not apply to a probe (size 0),
+      // because nothing is sent behind it.
       boolean isOvertaken =
           refusal != null
               && refusal != Refusal.CANCELLED
@@ -220,7 +236,8 @@ final class OrderedProducer {
       unsettled.remove(sent);
       window.settled(sent.size, error == null);
       if (!Thread.currentThread().equals(sendingThread)) {
-        // A callback on another thread than the sender's proves that the producer's I/O thread is alive.
+        // A callback on another thread than the sender's proves that the producer's I/O thread is
+        // alive.
         progressNanos = System.nanoTime();
       }
       notifyAll();
@@ -231,7 +248,8 @@ final class OrderedProducer {
   }
 
   private Refusal refusalOf(Sent sent, Exception error, boolean isFatal) {
-    // A plain KafkaException means that the producer was closed, or that another record of the same batch was refused. In both cases, this record is not at fault.
+    // A plain KafkaException means that the producer was closed, or that another record of the same
+    // batch was refused. In both cases, this record is not at fault.
     if (isFatal ? isBroken : error.getClass() == KafkaException.class) {
       return leaderlessAggregates.contains(sent.aggregate)
           ? Refusal.of(
@@ -245,7 +263,8 @@ final class OrderedProducer {
 
   /**
    * Closes the producer if messages wait for a partition without a leader, and refuses those
-   * messages. If they kept waiting, they would fill the {@link SendWindow} until they expire. If only probes are waiting, the producer stays open.
+   * messages. If they kept waiting, they would fill the {@link SendWindow} until they expire. If
+   * only probes are waiting, the producer stays open.
    */
   void abandonLeaderless() {
     List<Sent> waiting;
@@ -279,7 +298,9 @@ final class OrderedProducer {
           .map(PartitionInfo::partition)
           .collect(Collectors.toSet());
     } catch (KafkaException | IllegalStateException e) {
-      return Set.of(); // The error can be ignored here, because the waiting messages fail with the same cause.
+      return Set
+          .of(); // The error can be ignored here, because the waiting messages fail with the same
+      // cause.
     }
   }
 
@@ -303,7 +324,8 @@ final class OrderedProducer {
     try {
       producer.close(Duration.ZERO);
     } catch (InterruptException e) {
-      throw e; // Do not ignore an interrupted close, because the producer's thread may still be sending.
+      throw e; // Do not ignore an interrupted close, because the producer's thread may still be
+      // sending.
     } catch (KafkaException logged) {
       // The producer's thread has ended. What failed is a later step, such as closing its metrics.
     }

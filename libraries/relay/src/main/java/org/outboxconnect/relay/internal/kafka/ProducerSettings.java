@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.relay.internal.engine.Message;
 
-/** Creates the relay's Kafka clients from an application's producer settings. It overrides the settings on which the relay's delivery and ordering guarantees depend. */
+/**
+ * Creates the relay's Kafka clients from an application's producer settings. It overrides the
+ * settings on which the relay's delivery and ordering guarantees depend.
+ */
 public final class ProducerSettings {
 
   /**
@@ -37,7 +40,8 @@ public final class ProducerSettings {
   private @Nullable Map<String, ?> lastAnswer;
 
   /**
-   * Copies the settings. The settings that {@code changing} supplies, such as rotated credentials, take precedence over those in {@code fixed}.
+   * Copies the settings. The settings that {@code changing} supplies, such as rotated credentials,
+   * take precedence over those in {@code fixed}.
    *
    * @throws IllegalArgumentException if {@code bootstrap.servers} is missing
    */
@@ -80,7 +84,8 @@ public final class ProducerSettings {
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
     settings.put("retries", Integer.MAX_VALUE);
-    // Allow only one request in flight. With more, a later batch could already be on the wire when an earlier one fails.
+    // Allow only one request in flight. With more, a later batch could already be on the wire when
+    // an earlier one fails.
     settings.put("max.in.flight.requests.per.connection", 1);
     settings.put("linger.ms", 0);
     settings.put("batch.size", batchBytes);
@@ -93,7 +98,9 @@ public final class ProducerSettings {
   }
 
   /**
-   * Serializes a message's payload, and also writes its headers. The headers are written here because a tracing agent replaces {@code traceparent} with the relay's own span during the send. The serializer runs after that, so the agent cannot overwrite the event's own header.
+   * Serializes a message's payload, and also writes its headers. The headers are written here
+   * because a tracing agent replaces {@code traceparent} with the relay's own span during the send.
+   * The serializer runs after that, so the agent cannot overwrite the event's own header.
    */
   private static final class MessageSerializer implements Serializer<Message> {
 

@@ -4,7 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the bytes in flight to what Kafka has acknowledged in the last 4 to 8 seconds. With a fixed limit, messages on a slow link would expire before they are transmitted, and would be sent again. Not thread-safe.
+ * Limits the bytes in flight to what Kafka has acknowledged in the last 4 to 8 seconds. With a
+ * fixed limit, messages on a slow link would expire before they are transmitted, and would be sent
+ * again. Not thread-safe.
  */
 final class SendWindow {
 

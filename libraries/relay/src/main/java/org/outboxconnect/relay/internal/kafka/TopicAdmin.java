@@ -32,7 +32,10 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lists and creates topics with a producer's login. Only one thread may use it, but any thread may close it. */
+/**
+ * Lists and creates topics with a producer's login. Only one thread may use it, but any thread may
+ * close it.
+ */
 public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TopicAdmin.class);
@@ -77,7 +80,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Whether Kafka confirms that the topic has no such partition. A cached partition count cannot prove that, because partitions can be added at any time.
+   * Whether Kafka confirms that the topic has no such partition. A cached partition count cannot
+   * prove that, because partitions can be added at any time.
    */
   @Override
   public boolean lacksPartition(String topic, int partition) {
@@ -90,7 +94,10 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
       partitionCounts.put(topic, count);
       return partition >= count;
     } catch (ExecutionException | KafkaException e) {
-      nextDescribeNanos = System.nanoTime() + LIST_AGE_NANOS; // Do not ask again for a while. The error is not logged, because the send that follows reports the cause.
+      nextDescribeNanos =
+          System.nanoTime()
+              + LIST_AGE_NANOS; // Do not ask again for a while. The error is not logged, because
+      // the send that follows reports the cause.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -131,7 +138,8 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
           TopicDescription description = await(topic.getValue());
           Set<AclOperation> allowed =
               requireNonNullElse(description.authorizedOperations(), Set.of());
-          // Not every Kafka-compatible broker reports the allowed operations, so a missing WRITE counts as a denial only if DESCRIBE is reported.
+          // Not every Kafka-compatible broker reports the allowed operations, so a missing WRITE
+          // counts as a denial only if DESCRIBE is reported.
           boolean isDenied =
               allowed.contains(AclOperation.DESCRIBE) && !allowed.contains(AclOperation.WRITE);
           facts.put(

@@ -39,7 +39,8 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
     Map<Integer, Integer> doubtful = new HashMap<>();
     for (TopicPartitionInfo partition : topic.partitions()) {
       int inSync = partition.isr().size();
-      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a partition can have too few only if one of its replicas is out of sync.
+      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a
+      // partition can have too few only if one of its replicas is out of sync.
       boolean lacksReplica = inSync < partition.replicas().size();
       if (partition.leader() == null || partition.leader().id() < 0) {
         unavailable.add(partition.partition());
@@ -61,7 +62,9 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
    * The state of a topic's partitions.
    *
    * @param unavailable those that have no leader, or too few in-sync replicas
-   * @param doubtful the number of in-sync replicas of each <i>doubtful</i> partition, by partition index. A partition is doubtful if one of its replicas is out of sync and the topic's settings cannot be read, so that it is unknown whether enough replicas remain.
+   * @param doubtful the number of in-sync replicas of each <i>doubtful</i> partition, by partition
+   *     index. A partition is doubtful if one of its replicas is out of sync and the topic's
+   *     settings cannot be read, so that it is unknown whether enough replicas remain.
    */
   public record Partitions(int count, Set<Integer> unavailable, Map<Integer, Integer> doubtful) {
 
@@ -102,7 +105,8 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
-      // Kafka 4.0 has only message.timestamp.before.max.ms and message.timestamp.after.max.ms. In earlier versions, both default to the setting that is read here.
+      // Kafka 4.0 has only message.timestamp.before.max.ms and message.timestamp.after.max.ms. In
+      // earlier versions, both default to the setting that is read here.
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

@@ -10,13 +10,18 @@ import org.slf4j.LoggerFactory;
  * Sums publish errors and quarantined events without blocking, until another thread stores them.
  */
 public class PendingErrors {
-  /** The key for counts that name no table. They apply to the relay's own outbox or, for a CDC relay, to all outboxes of its slot. */
+  /**
+   * The key for counts that name no table. They apply to the relay's own outbox or, for a CDC
+   * relay, to all outboxes of its slot.
+   */
   private static final String OWN = "";
 
   private static final Logger LOG = LoggerFactory.getLogger(PendingErrors.class);
 
   /**
-   * The maximum number of table names that are counted separately. The limit is needed because a name can come from the prefix of a logical decoding message, and any database role can write such messages with invented prefixes.
+   * The maximum number of table names that are counted separately. The limit is needed because a
+   * name can come from the prefix of a logical decoding message, and any database role can write
+   * such messages with invented prefixes.
    */
   private static final int MAX_NAMES = 1_000;
 
@@ -30,7 +35,10 @@ public class PendingErrors {
     }
   }
 
-  /** Adds the given counts, which are keyed by table name, to the counts that are stored in the database. */
+  /**
+   * Adds the given counts, which are keyed by table name, to the counts that are stored in the
+   * database.
+   */
   public interface Writer {
     void write(Map<String, Counts> byTable) throws Exception;
   }

@@ -33,7 +33,8 @@ public record Address(StoreUrl url, @Nullable Duration retention) {
   }
 
   /**
-   * Matches the URL against {@code form}, and returns the matcher. This method is for stores whose SDK finds the credentials by itself, so that no login may be given.
+   * Matches the URL against {@code form}, and returns the matcher. This method is for stores whose
+   * SDK finds the credentials by itself, so that no login may be given.
    *
    * @throws IllegalArgumentException if the URL does not match, or if a user or password is given
    */

@@ -9,13 +9,17 @@ public interface Definition {
   /** Whether any of the collections, tables and indexes exists. */
   boolean exists();
 
-  /** Whether all of the collections, tables and indexes exist. By default, it assumes that all exist if any does. */
+  /**
+   * Whether all of the collections, tables and indexes exist. By default, it assumes that all exist
+   * if any does.
+   */
   default boolean isComplete() {
     return exists();
   }
 
   /**
-   * Reports missing objects that {@link #create} would add, but that are not needed to deliver events.
+   * Reports missing objects that {@link #create} would add, but that are not needed to deliver
+   * events.
    */
   default List<Finding> shortcomings() {
     return List.of();
@@ -27,7 +31,9 @@ public interface Definition {
   }
 
   /**
-   * Throws {@link Failure#foreign} if the application already uses the name of one of the collections or tables for its own data. This method changes nothing, and must be called before {@link #create} and {@link #drop}.
+   * Throws {@link Failure#foreign} if the application already uses the name of one of the
+   * collections or tables for its own data. This method changes nothing, and must be called before
+   * {@link #create} and {@link #drop}.
    */
   void requireOurs();
 
@@ -37,11 +43,15 @@ public interface Definition {
   /** Removes the collections, tables and indexes with their data. */
   void drop();
 
-  /** Names the collections, tables and indexes, in a phrase that can follow "Create" or "Remove" in the plan that {@code outboxctl} shows. */
+  /**
+   * Names the collections, tables and indexes, in a phrase that can follow "Create" or "Remove" in
+   * the plan that {@code outboxctl} shows.
+   */
   String summary();
 
   /**
-   * A script for the vendor's client that does what {@link #create} does, and lists the minimum privileges that are required.
+   * A script for the vendor's client that does what {@link #create} does, and lists the minimum
+   * privileges that are required.
    */
   String script();
 }

@@ -53,7 +53,9 @@ final class DocumentAdmin implements StoreAdmin {
   }
 
   /**
-   * Whether a candidate is an installed outbox. A {@link SharedState} with version 0 does not prove that by itself, because the DynamoDB implementation returns such a state for every table with the right key.
+   * Whether a candidate is an installed outbox. A {@link SharedState} with version 0 does not prove
+   * that by itself, because the DynamoDB implementation returns such a state for every table with
+   * the right key.
    */
   static boolean isOutbox(EventCollection candidate) {
     return candidate.state().filter(state -> state.version() > 0 || candidate.exists()).isPresent();

@@ -9,7 +9,10 @@ public interface DocumentDatabase extends AutoCloseable {
   /** Returns the names of the collections or tables that may be outboxes. */
   List<String> outboxCandidates();
 
-  /** Returns the outbox with this name. The name must be valid, but the outbox need not be installed. */
+  /**
+   * Returns the outbox with this name. The name must be valid, but the outbox need not be
+   * installed.
+   */
   EventCollection outbox(String name);
 
   /** The inbox, which need not be installed. */

@@ -4,7 +4,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.outboxconnect.storeadmin.Installable;
 
-/** Installs and removes a <i>part</i>, which is an outbox or the inbox, according to its {@link Definition}. */
+/**
+ * Installs and removes a <i>part</i>, which is an outbox or the inbox, according to its {@link
+ * Definition}.
+ */
 abstract class DocumentInstallable<D extends Definition> implements Installable {
 
   final DocumentAdmin admin;
@@ -24,8 +27,10 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   /**
-   * Returns the change that creates what is missing, if anything is. For a new part, this method checks at once for name clashes with the application's own collections, so that a plan with several parts is refused before its first change. For an upgrade, that check waits until the change runs, because {@code outboxctl doctor} calls this method too, with
-   * fewer privileges.
+   * Returns the change that creates what is missing, if anything is. For a new part, this method
+   * checks at once for name clashes with the application's own collections, so that a plan with
+   * several parts is refused before its first change. For an upgrade, that check waits until the
+   * change runs, because {@code outboxctl doctor} calls this method too, with fewer privileges.
    */
   @Override
   public Optional<Change> installation() {
@@ -39,7 +44,8 @@ abstract class DocumentInstallable<D extends Definition> implements Installable 
   }
 
   /**
-   * Returns the whole script, even if the part is installed, because the script also lists the required privileges, and indexes whose existence we cannot check.
+   * Returns the whole script, even if the part is installed, because the script also lists the
+   * required privileges, and indexes whose existence we cannot check.
    */
   @Override
   public String script() {

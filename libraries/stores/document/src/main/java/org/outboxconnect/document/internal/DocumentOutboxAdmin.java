@@ -18,7 +18,10 @@ import org.outboxconnect.storeadmin.RecordedReplays;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.Replays;
 
-/** Administers one outbox in a document store. The ages that it reports compare this machine's clock with times from the clocks of the writers and relays. */
+/**
+ * Administers one outbox in a document store. The ages that it reports compare this machine's clock
+ * with times from the clocks of the writers and relays.
+ */
 final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     implements OutboxAdmin {
 
@@ -120,7 +123,8 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
 
   /**
    * Returns the relays that hold buckets and have renewed their lease recently. A relay that has
-   * died stays listed until another relay removes it, so being listed does not prove that a relay is running.
+   * died stays listed until another relay removes it, so being listed does not prove that a relay
+   * is running.
    */
   static List<SharedState.Member> running(SharedState state) {
     return state.members.values().stream()
@@ -135,8 +139,9 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that matches {@code counts}. If the list was cut off at {@link #MAX_COUNTED}, the store is queried for that event,
-   * because the list is in the order of the sequence numbers and may lack that event.
+   * The age of the oldest waiting event that matches {@code counts}. If the list was cut off at
+   * {@link #MAX_COUNTED}, the store is queried for that event, because the list is in the order of
+   * the sequence numbers and may lack that event.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.PendingEvents;
 
-/** Administers the parked events of an outbox that wait for an operator. Each of them has an <i>entry</i> ({@link ParkedEntry}), which records that the event is parked, and why. */
+/**
+ * Administers the parked events of an outbox that wait for an operator. Each of them has an
+ * <i>entry</i> ({@link ParkedEntry}), which records that the event is parked, and why.
+ */
 record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
 
   private static Map<ParkedEntry, Item> select(
@@ -94,7 +97,8 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Releases parked events for a retry. The entries are read again for each attempt to update the {@link SharedState}, and the attempt fails if an entry has changed since it was read.
+   * Releases parked events for a retry. The entries are read again for each attempt to update the
+   * {@link SharedState}, and the attempt fails if an entry has changed since it was read.
    */
   @Override
   public void release(List<String> ids) {

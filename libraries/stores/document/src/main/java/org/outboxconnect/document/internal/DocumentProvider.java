@@ -15,7 +15,10 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** The base class through which the relay and administration tools such as {@code outboxctl} open one kind of document store. */
+/**
+ * The base class through which the relay and administration tools such as {@code outboxctl} open
+ * one kind of document store.
+ */
 public abstract class DocumentProvider implements StoreProvider, StoreAdminProvider {
 
   private static final Duration RELAY_TIMEOUT = Duration.ofSeconds(20);

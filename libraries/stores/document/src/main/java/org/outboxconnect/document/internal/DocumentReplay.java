@@ -17,8 +17,9 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Replays published events by making them pending again, so that the relay sends them once more. The events of each aggregate are replayed in order. A discarded event is
- * replayed only if it is selected by its ID.
+ * Replays published events by making them pending again, so that the relay sends them once more.
+ * The events of each aggregate are replayed in order. A discarded event is replayed only if it is
+ * selected by its ID.
  */
 final class DocumentReplay implements OutboxAdmin.Replay {
 
@@ -99,7 +100,9 @@ final class DocumentReplay implements OutboxAdmin.Replay {
   }
 
   /**
-   * Makes the next events pending, and returns their number. If none of the events in a step could be made pending, it moves on to later events. That happens if they have expired, or another process has already replayed them.
+   * Makes the next events pending, and returns their number. If none of the events in a step could
+   * be made pending, it moves on to later events. That happens if they have expired, or another
+   * process has already replayed them.
    */
   @Override
   public int advance(int limit) {

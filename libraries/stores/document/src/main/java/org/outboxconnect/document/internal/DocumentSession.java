@@ -19,7 +19,10 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A relay's session with a document store. It holds a {@link Lease}, through which it owns its buckets, and has its own database client and change feed. */
+/**
+ * A relay's session with a document store. It holds a {@link Lease}, through which it owns its
+ * buckets, and has its own database client and change feed.
+ */
 final class DocumentSession implements StoreSession {
 
   private static final Logger LOG = LoggerFactory.getLogger(DocumentSession.class);
@@ -61,11 +64,16 @@ final class DocumentSession implements StoreSession {
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
-    SharedState.read(outbox); // The result is not needed. This read comes first because it gives the clearest error message if the outbox is missing.
+    SharedState.read(
+        outbox); // The result is not needed. This read comes first because it gives the clearest
+    // error message if the outbox is missing.
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    store.abandoned.add(lease.id); // List the lease as abandoned until begin() returns, so that the next session can remove it. If the reply is lost, begin() stores the lease and still throws.
+    store.abandoned.add(
+        lease
+            .id); // List the lease as abandoned until begin() returns, so that the next session can
+    // remove it. If the reply is lost, begin() stores the lease and still throws.
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
     store.abandoned.remove(lease.id);
@@ -118,7 +126,9 @@ final class DocumentSession implements StoreSession {
         () -> {
           if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
             return Optional
-                .empty(); // The inspection may have parked invalid events. An empty result makes the relay reload the parked events, including those that other relays parked.
+                .empty(); // The inspection may have parked invalid events. An empty result makes
+            // the relay reload the parked events, including those that other relays
+            // parked.
           }
           Batch batch = reader.read(query);
           if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {
@@ -207,7 +217,9 @@ final class DocumentSession implements StoreSession {
       Map<ParkedEntry, Item> loaded =
           ParkedEntry.load(
               outbox, entry -> buckets.contains(entry.bucket()) || entry.hasWrongBucket());
-      // Keep an event that is stored with the wrong bucket if this relay owns either that bucket or the aggregate's correct bucket. The owner of the correct bucket has to hold back the aggregate's later events.
+      // Keep an event that is stored with the wrong bucket if this relay owns either that bucket or
+      // the aggregate's correct bucket. The owner of the correct bucket has to hold back the
+      // aggregate's later events.
       loaded
           .entrySet()
           .removeIf(
@@ -231,7 +243,10 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Checks periodically whether a parked event has been published or deleted. A former owner of its bucket can publish it, or an operator delete it, without changing its {@link ParkedEntry}. Each check covers only the next event in turn, so that the cost does not depend on the number of parked events.
+   * Checks periodically whether a parked event has been published or deleted. A former owner of its
+   * bucket can publish it, or an operator delete it, without changing its {@link ParkedEntry}. Each
+   * check covers only the next event in turn, so that the cost does not depend on the number of
+   * parked events.
    */
   private boolean isOneGone() {
     if (parkedItems.isEmpty() || System.nanoTime() - nextRecheckNanos < 0) {
@@ -272,7 +287,8 @@ final class DocumentSession implements StoreSession {
   }
 
   /**
-   * Ends the lease and closes the client. After a failure, it leaves the lease for the next session to end, so that closing does not wait for the failing database again.
+   * Ends the lease and closes the client. After a failure, it leaves the lease for the next session
+   * to end, so that closing does not wait for the failing database again.
    */
   @Override
   public void close() {

@@ -23,7 +23,9 @@ final class DocumentStore implements OutboxStore {
   final StoreSettings settings;
 
   /**
-   * The IDs of this relay's earlier sessions that could not end their {@link Lease}, and so still own buckets. The next session ends those leases, so that it does not have to wait for them to expire.
+   * The IDs of this relay's earlier sessions that could not end their {@link Lease}, and so still
+   * own buckets. The next session ends those leases, so that it does not have to wait for them to
+   * expire.
    */
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 

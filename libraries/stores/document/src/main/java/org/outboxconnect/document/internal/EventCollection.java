@@ -16,10 +16,13 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 public interface EventCollection extends Definition {
 
   /**
-   * Lists the durable, unpublished events of these buckets. The cursor may include the payload and headers only for small events. Each event comes after the earlier unpublished events of its aggregate. One run through this cursor is called a <i>pass</i>.
+   * Lists the durable, unpublished events of these buckets. The cursor may include the payload and
+   * headers only for small events. Each event comes after the earlier unpublished events of its
+   * aggregate. One run through this cursor is called a <i>pass</i>.
    *
    * @param includesHeld if false, the cursor may omit the events that are held (see {@link #hold})
-   * @param wanted selects the events that the caller needs; the cursor may omit any other event, unless it precedes a wanted event
+   * @param wanted selects the events that the caller needs; the cursor may omit any other event,
+   *     unless it precedes a wanted event
    */
   Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted);
 
@@ -29,7 +32,9 @@ public interface EventCollection extends Definition {
   }
 
   /**
-   * Like {@link #pending}, but only for the aggregates with the oldest events. It is called after a pass that exceeded {@link #maxPass}, and so never reached the events with high sequence numbers.
+   * Like {@link #pending}, but only for the aggregates with the oldest events. It is called after a
+   * pass that exceeded {@link #maxPass}, and so never reached the events with high sequence
+   * numbers.
    */
   default Cursor pendingOfOldest(Set<Integer> buckets, boolean includesHeld) {
     return () -> null;
@@ -39,7 +44,8 @@ public interface EventCollection extends Definition {
   Optional<Item> oldest(Predicate<Item> matches);
 
   /**
-   * Returns the events of these buckets that {@link #pending} may miss because of an invalid field, as far as they are cheap to find.
+   * Returns the events of these buckets that {@link #pending} may miss because of an invalid field,
+   * as far as they are cheap to find.
    */
   default List<Item> suspects(Set<Integer> buckets) {
     return List.of();
@@ -49,9 +55,12 @@ public interface EventCollection extends Definition {
   default void requireDurable() {}
 
   /**
-   * Marks those of the items that are still unpublished as held. A <i>held</i> event has to wait, for example behind a parked event, so it is moved out of the range that normal polls read. An implementation may leave any of the items unchanged.
+   * Marks those of the items that are still unpublished as held. A <i>held</i> event has to wait,
+   * for example behind a parked event, so it is moved out of the range that normal polls read. An
+   * implementation may leave any of the items unchanged.
    *
-   * @param stateVersion the expected version of the {@link SharedState}. If {@link #hidesHeld} is true and the state has another version, nothing is changed
+   * @param stateVersion the expected version of the {@link SharedState}. If {@link #hidesHeld} is
+   *     true and the state has another version, nothing is changed
    */
   void hold(List<Item> items, long stateVersion);
 
@@ -65,17 +74,23 @@ public interface EventCollection extends Definition {
     return false;
   }
 
-  /** Checks that the login may mark events, without changing any event. If a privilege is missing, it fails as {@link #mark} would. */
+  /**
+   * Checks that the login may mark events, without changing any event. If a privilege is missing,
+   * it fails as {@link #mark} would.
+   */
   default void rehearse() {}
 
-  /** Lists the unpublished events for the outbox's status. They can come in any order, and the list may be outdated. */
+  /**
+   * Lists the unpublished events for the outbox's status. They can come in any order, and the list
+   * may be outdated.
+   */
   default Cursor backlog() {
     return pending(StoredForm.ALL_BUCKETS, true, item -> true);
   }
 
   /**
-   * Lists all events, without their payloads and headers, in any order. The cursor may omit the events that do not match the
-   * selection.
+   * Lists all events, without their payloads and headers, in any order. The cursor may omit the
+   * events that do not match the selection.
    */
   Cursor scan(OutboxAdmin.Selection selection);
 
@@ -86,15 +101,18 @@ public interface EventCollection extends Definition {
   void mark(List<Item> items, Instant now, Instant expiresAt, boolean isDiscarded);
 
   /**
-   * Makes published events pending in this order, cancels their expiry, and returns their
-   * number. It skips events that already have these replay headers.
+   * Makes published events pending in this order, cancels their expiry, and returns their number.
+   * It skips events that already have these replay headers.
    */
   int replay(List<Item> items, String replayHeaders);
 
   /** Deletes those of the items that are not pending, and returns their number. */
   int delete(List<Item> items);
 
-  /** Returns the encoded {@link SharedState}, read consistently; empty if the outbox is not installed. */
+  /**
+   * Returns the encoded {@link SharedState}, read consistently; empty if the outbox is not
+   * installed.
+   */
   Optional<Versioned> state();
 
   /** Returns the encoded text of every {@link ParkedEntry}, read consistently. */
@@ -110,7 +128,8 @@ public interface EventCollection extends Definition {
   boolean swap(Versioned state, Map<String, String> entries);
 
   /**
-   * Follows the change feed until it fails or the thread is interrupted. It runs {@code signal} as soon as it is connected, and whenever new events have been written.
+   * Follows the change feed until it fails or the thread is interrupted. It runs {@code signal} as
+   * soon as it is connected, and whenever new events have been written.
    */
   void watch(Runnable signal) throws InterruptedException;
 

@@ -21,7 +21,12 @@ import org.outboxconnect.relay.store.StoreSettings;
 
 /**
  * Reads the unpublished events in passes. A pass is one {@link EventCollection#pending} cursor,
- * which can span many reads, so a backlog is listed once. If the cursor lists events without their payloads and headers, these are fetched for each batch, and that fetch also drops the events that have been published meanwhile. Only the first complete pass after a {@link StoreSession#rescan} lists <i>held</i> events, which are waiting events that have been moved out of the range that normal passes read. A pass that lasts longer than its snapshot stays valid is ended, and the next pass lists only the aggregates with the oldest events.
+ * which can span many reads, so a backlog is listed once. If the cursor lists events without their
+ * payloads and headers, these are fetched for each batch, and that fetch also drops the events that
+ * have been published meanwhile. Only the first complete pass after a {@link StoreSession#rescan}
+ * lists <i>held</i> events, which are waiting events that have been moved out of the range that
+ * normal passes read. A pass that lasts longer than its snapshot stays valid is ended, and the next
+ * pass lists only the aggregates with the oldest events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -34,7 +39,10 @@ final class EventReader implements AutoCloseable {
   private final Feed feed;
   private final boolean isMetered;
 
-  /** The events that the relay is tracking, such as those in flight or parked, without content. The thread that marks events as published reads this map too. */
+  /**
+   * The events that the relay is tracking, such as those in flight or parked, without content. The
+   * thread that marks events as published reads this map too.
+   */
   private final Map<Event, Item> items = new ConcurrentHashMap<>();
 
   /** The events that the relay is tracking and that a pass has returned since the last rescan. */
@@ -44,8 +52,8 @@ final class EventReader implements AutoCloseable {
   private final Map<Event, Item> heldBack = new HashMap<>();
 
   /**
-   * The events that the relay was tracking when the pass began. The pass can list them although they have
-   * been published since.
+   * The events that the relay was tracking when the pass began. The pass can list them although
+   * they have been published since.
    */
   private Set<Event> knownAtStart = Set.of();
 
@@ -101,7 +109,9 @@ final class EventReader implements AutoCloseable {
     List<Item> batch = take(query.limit(), known);
     expectsEvents |= !batch.isEmpty();
     heldBack.values().forEach(this::remember);
-    // Report the batch as the last one only if a full pass began and ended within this read. A pass that continues from an earlier read has not seen the events that were committed after its start.
+    // Report the batch as the last one only if a full pass began and ended within this read. A pass
+    // that continues from an earlier read has not seen the events that were committed after its
+    // start.
     return new StoreSession.Batch(
         retries,
         content(batch),
@@ -170,7 +180,8 @@ final class EventReader implements AutoCloseable {
       } else if (item != null && item.event().equals(listed.event())) {
         rows.add(item.toRow(settings.readsCreatedAt()));
       } else if (item != null) {
-        // A different event has been stored under this key since the pass listed it, so the rest of the batch may be out of order. Drop the rest, and start a new pass.
+        // A different event has been stored under this key since the pass listed it, so the rest of
+        // the batch may be out of order. Drop the rest, and start a new pass.
         rescan();
         break;
       }

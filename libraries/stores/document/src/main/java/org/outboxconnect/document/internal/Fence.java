@@ -8,7 +8,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Keeps relays of earlier releases away from buckets that have held events. A <i>held</i> event is a waiting event that has been moved out of the range that normal polls read. Earlier releases cannot see such an event, so they would send the later events of its aggregate first. The fence is a pseudo-member in the {@link SharedState}, which lists the relays and their buckets. To an earlier release, it looks like a relay that owns those buckets and never expires.
+ * Keeps relays of earlier releases away from buckets that have held events. A <i>held</i> event is
+ * a waiting event that has been moved out of the range that normal polls read. Earlier releases
+ * cannot see such an event, so they would send the later events of its aggregate first. The fence
+ * is a pseudo-member in the {@link SharedState}, which lists the relays and their buckets. To an
+ * earlier release, it looks like a relay that owns those buckets and never expires.
  */
 final class Fence {
 
@@ -16,7 +20,8 @@ final class Fence {
   static final String MEMBER = "held-events";
 
   /**
-   * The fence's timeout of ten years. The time of its last renewal is the epoch, which is longer ago than that, so the outbox's status does not list the fence as a running relay.
+   * The fence's timeout of ten years. The time of its last renewal is the epoch, which is longer
+   * ago than that, so the outbox's status does not list the fence as a running relay.
    */
   private static final long TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(3_650);
 
@@ -31,14 +36,20 @@ final class Fence {
     this.lease = lease;
   }
 
-  /** Marks the events as held. If the store hides held events from earlier releases, this method first adds the events' buckets to the fence. The events are then marked only if the shared state has not changed since, which proves that the fence still exists. */
+  /**
+   * Marks the events as held. If the store hides held events from earlier releases, this method
+   * first adds the events' buckets to the fence. The events are then marked only if the shared
+   * state has not changed since, which proves that the fence still exists.
+   */
   void hold(List<Item> items) {
     if (!outbox.hidesHeld()) {
       outbox.hold(items, 0);
       return;
     }
     Set<Integer> buckets = items.stream().map(Item::bucket).collect(Collectors.toSet());
-    synchronized (lease) { // Block renewals of the lease, because a renewal changes the state's version, and outbox.hold would then do nothing.
+    synchronized (
+        lease) { // Block renewals of the lease, because a renewal changes the state's version, and
+      // outbox.hold would then do nothing.
       SharedState stored =
           lease.update(
               (state, own) ->

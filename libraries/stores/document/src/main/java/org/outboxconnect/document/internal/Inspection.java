@@ -10,7 +10,11 @@ import org.outboxconnect.relay.store.Parked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Regularly checks for two problems that would leave a relay idle while events wait: new events cannot become durable, or an event lacks an indexed field, so that no poll finds it. Not thread-safe. */
+/**
+ * Regularly checks for two problems that would leave a relay idle while events wait: new events
+ * cannot become durable, or an event lacks an indexed field, so that no poll finds it. Not
+ * thread-safe.
+ */
 final class Inspection {
   private static final Logger LOG = LoggerFactory.getLogger(Inspection.class);
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -25,7 +29,8 @@ final class Inspection {
   }
 
   /**
-   * If an inspection is due, parks the events that no poll can find, which alerts an operator and holds back the later events of their aggregates. Returns whether an inspection was due.
+   * If an inspection is due, parks the events that no poll can find, which alerts an operator and
+   * holds back the later events of their aggregates. Returns whether an inspection was due.
    */
   boolean runIfDue(Set<Integer> buckets, Set<String> parkedKeys) {
     if (System.nanoTime() - nextNanos < 0) {
@@ -55,7 +60,8 @@ final class Inspection {
   }
 
   /**
-   * Scans the events that were written before the outbox was installed, and parks those that no poll can find. Nothing checked those events when they were written.
+   * Scans the events that were written before the outbox was installed, and parks those that no
+   * poll can find. Nothing checked those events when they were written.
    */
   static void parkEarlierEvents(EventCollection outbox) {
     try (Stream<Item> all = outbox.scan(DocumentOutboxAdmin.EVERYTHING).stream()) {

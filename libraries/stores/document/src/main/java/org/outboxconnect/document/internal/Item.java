@@ -19,8 +19,10 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  * An event as a document store holds it.
  *
  * @param key the key by which its collection finds it
- * @param bucket the event's bucket while the event waits for the relay, and {@link #NOT_PENDING} at any other time
- * @param isHeld whether a relay has moved it out of the range that normal polls read, because it has to wait
+ * @param bucket the event's bucket while the event waits for the relay, and {@link #NOT_PENDING} at
+ *     any other time
+ * @param isHeld whether a relay has moved it out of the range that normal polls read, because it
+ *     has to wait
  * @param size an estimate of its content's length
  * @param invalidField the name of an invalid field; null if all fields that were read are valid
  */
@@ -42,7 +44,8 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The cap on the {@code size} that a writer has stored, because the relay parks events that are too large, and a wrong value must not cause that.
+   * The cap on the {@code size} that a writer has stored, because the relay parks events that are
+   * too large, and a wrong value must not cause that.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
@@ -95,7 +98,11 @@ public record Item(
             StoredForm.PAYLOAD,
             StoredForm.HEADERS)) {
       Object value = fields.get(name);
-      if (value != null && !(value instanceof String)) { // A missing field is accepted here, because the relay's validation reports it later.
+      if (value != null
+          && !(value
+              instanceof
+              String)) { // A missing field is accepted here, because the relay's validation reports
+        // it later.
         return name;
       }
     }
@@ -104,7 +111,8 @@ public record Item(
     } else if (time(fields, StoredForm.CREATED_AT) == null) {
       return StoredForm.CREATED_AT;
     }
-    // An unpublished event must be in its aggregate's bucket. In any other bucket, a different relay would send it, out of order.
+    // An unpublished event must be in its aggregate's bucket. In any other bucket, a different
+    // relay would send it, out of order.
     String aggregateId = event.aggregateId();
     boolean isPublished = bucket == NOT_PENDING && time(fields, StoredForm.PUBLISHED_AT) != null;
     return aggregateId == null || isPublished || bucket == StoredForm.bucketOf(aggregateId)
@@ -161,7 +169,10 @@ public record Item(
     return createdAt == null ? StoredForm.CREATED_AT : null;
   }
 
-  /** Whether it was marked as published because Kafka had acknowledged it, and not because it was discarded. */
+  /**
+   * Whether it was marked as published because Kafka had acknowledged it, and not because it was
+   * discarded.
+   */
   public boolean isDelivered() {
     return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);
   }

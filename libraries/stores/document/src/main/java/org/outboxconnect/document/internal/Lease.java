@@ -16,11 +16,13 @@ import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * The membership of one relay's session in the {@link SharedState}, which lists the relays and the buckets that each owns. Thread-safe.
+ * The membership of one relay's session in the {@link SharedState}, which lists the relays and the
+ * buckets that each owns. Thread-safe.
  *
- * <p>Expiry does not compare the clocks of different machines. Each member counts its renewals, and another member removes it after seeing the
- * same count for a whole timeout, measured by its own monotonic timer. So a member keeps its
- * buckets for at least a timeout from the start of its last renewal.
+ * <p>Expiry does not compare the clocks of different machines. Each member counts its renewals, and
+ * another member removes it after seeing the same count for a whole timeout, measured by its own
+ * monotonic timer. So a member keeps its buckets for at least a timeout from the start of its last
+ * renewal.
  */
 final class Lease {
 
@@ -44,7 +46,10 @@ final class Lease {
     this.nanoTime = nanoTime;
   }
 
-  /** Adds this session to the members, without any bucket yet. It also removes the members in {@code abandoned}, which are earlier sessions of the same relay. */
+  /**
+   * Adds this session to the members, without any bucket yet. It also removes the members in {@code
+   * abandoned}, which are earlier sessions of the same relay.
+   */
   void begin(String instance, Set<String> abandoned) {
     renewedNanos = nanoTime.getAsLong();
     SharedState.update(
@@ -92,7 +97,9 @@ final class Lease {
   }
 
   /**
-   * Whether a member has not renewed for a whole timeout. It is safe to remove such a member even if it has renewed since this state was read, because the compare-and-swap that stores the removal then fails.
+   * Whether a member has not renewed for a whole timeout. It is safe to remove such a member even
+   * if it has renewed since this state was read, because the compare-and-swap that stores the
+   * removal then fails.
    */
   private boolean isSilent(String session, SharedState.Member member) {
     long now = nanoTime.getAsLong();
@@ -126,7 +133,8 @@ final class Lease {
   }
 
   /**
-   * Joins the relays that share the buckets, and returns this session's share as of the last renewal. The relay asks every second, so using that cached value saves a read each time.
+   * Joins the relays that share the buckets, and returns this session's share as of the last
+   * renewal. The relay asks every second, so using that cached value saves a read each time.
    */
   StoreSession.Share share() {
     if (!isBalanced) {
@@ -156,7 +164,10 @@ final class Lease {
   }
 
   /**
-   * Returns the destinations, which are digests of the topics and the Kafka cluster, that the other live members have declared. Only this method decides by the members' clocks whether they are alive. It has to, because a relay that is refused for a different destination does not run long enough to observe their renewals. The ownership of buckets does not depend on this method.
+   * Returns the destinations, which are digests of the topics and the Kafka cluster, that the other
+   * live members have declared. Only this method decides by the members' clocks whether they are
+   * alive. It has to, because a relay that is refused for a different destination does not run long
+   * enough to observe their renewals. The ownership of buckets does not depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();

@@ -5,14 +5,19 @@ import java.util.Optional;
 import org.outboxconnect.relay.store.Parked;
 
 /**
- * Named values that are stored with an outbox, such as its version. Each is stored as a {@link ParkedEntry} that has the state {@code RELEASED} and no bucket. This form is needed because every version of Outbox Connect reads all records of the state collection, apart from the {@link SharedState}, as parked entries. Every version ignores an entry of this form.
+ * Named values that are stored with an outbox, such as its version. Each is stored as a {@link
+ * ParkedEntry} that has the state {@code RELEASED} and no bucket. This form is needed because every
+ * version of Outbox Connect reads all records of the state collection, apart from the {@link
+ * SharedState}, as parked entries. Every version ignores an entry of this form.
  */
 public enum Metadata {
   /** The version of the stored form. If the value is absent, the version is 1. */
   VERSION,
   /** How long the application wants published events to be kept. See {@link Retention}. */
   RETENTION,
-  /** The history of the outbox's replays. See {@link org.outboxconnect.storeadmin.RecordedReplays}. */
+  /**
+   * The history of the outbox's replays. See {@link org.outboxconnect.storeadmin.RecordedReplays}.
+   */
   REPLAYS;
 
   private String key() {
@@ -42,7 +47,10 @@ public enum Metadata {
         && VERSION.read(outbox).map(Integer::parseInt).orElse(1) >= StoredForm.VERSION;
   }
 
-  /** Creates what is missing, and then records the version. The version is written last, so that a second call completes an interrupted installation. */
+  /**
+   * Creates what is missing, and then records the version. The version is written last, so that a
+   * second call completes an interrupted installation.
+   */
   public static void install(EventCollection outbox) {
     outbox.requireOurs();
     boolean isNew = !outbox.exists();

@@ -25,8 +25,8 @@ public final class Retention {
   }
 
   /**
-   * Stores the application's retention, or removes the stored value if {@code retention} is null. It writes only if the value has
-   * changed.
+   * Stores the application's retention, or removes the stored value if {@code retention} is null.
+   * It writes only if the value has changed.
    */
   public static void store(EventCollection outbox, @Nullable Duration retention) {
     String value = retention == null ? "" : retention.toString();

@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 import org.outboxconnect.contract.internal.Line;
 
 /**
- * The state that the relays and operators of an outbox share, such as which relay owns which buckets. It is one record that changes only by compare-and-swap. Changes to the records of parked events ({@link ParkedEntry}) are part of the same swap. An update is therefore stored only if nothing that it has read has changed meanwhile. An instance is a copy for one thread.
+ * The state that the relays and operators of an outbox share, such as which relay owns which
+ * buckets. It is one record that changes only by compare-and-swap. Changes to the records of parked
+ * events ({@link ParkedEntry}) are part of the same swap. An update is therefore stored only if
+ * nothing that it has read has changed meanwhile. An instance is a copy for one thread.
  */
 final class SharedState {
 
@@ -40,7 +43,9 @@ final class SharedState {
     long renewals;
 
     /**
-     * The time of the last renewal, by the relay's clock. It is used to tell which relays are alive, for the outbox's status and when relays compare their {@link #destination}. It never decides who owns a bucket.
+     * The time of the last renewal, by the relay's clock. It is used to tell which relays are
+     * alive, for the outbox's status and when relays compare their {@link #destination}. It never
+     * decides who owns a bucket.
      */
     Instant renewedAt = Instant.EPOCH;
 
@@ -63,7 +68,8 @@ final class SharedState {
   final NavigableMap<String, Member> members = new TreeMap<>();
 
   /**
-   * Increases with every change of a parked entry, so that relays need to read the entries again only when this number has changed.
+   * Increases with every change of a parked entry, so that relays need to read the entries again
+   * only when this number has changed.
    */
   long entriesVersion;
 
@@ -140,7 +146,8 @@ final class SharedState {
   }
 
   /**
-   * Applies a change to the current state, and returns the state that was stored. After a conflict with a concurrent update, it reads the state again and repeats the change.
+   * Applies a change to the current state, and returns the state that was stored. After a conflict
+   * with a concurrent update, it reads the state again and repeats the change.
    */
   static SharedState update(EventCollection outbox, Consumer<SharedState> change) {
     for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {

@@ -39,20 +39,29 @@ public final class StoredForm {
   public static final String SIZE = "size";
   public static final String CREATED_AT = "created_at";
 
-  /** The field that holds an event's bucket. Only unpublished events have this field, which keeps the index on it small. */
+  /**
+   * The field that holds an event's bucket. Only unpublished events have this field, which keeps
+   * the index on it small.
+   */
   public static final String PENDING = "pending";
 
   /** True once a relay has moved an unpublished event out of the range that it polls. */
   public static final String HELD = "relay_held";
 
-  /** The event's size as the database server measures it in a query. Unlike {@link #SIZE}, it is not a stored field. */
+  /**
+   * The event's size as the database server measures it in a query. Unlike {@link #SIZE}, it is not
+   * a stored field.
+   */
   public static final String MEASURED_SIZE = "measured_size";
 
   public static final String PUBLISHED_AT = "published_at";
   public static final String EXPIRES_AT = "expires_at";
   public static final String REPLAY = "replay";
 
-  /** The field that holds an aggregate's highest sequence number, in the counter record that each aggregate has. */
+  /**
+   * The field that holds an aggregate's highest sequence number, in the counter record that each
+   * aggregate has.
+   */
   public static final String LAST = "last";
 
   /** The fields of an event without its content and its ID. */
@@ -148,7 +157,8 @@ public final class StoredForm {
   }
 
   /**
-   * Validates a consumer's name and retention, and returns the prefix of that consumer's keys in the inbox.
+   * Validates a consumer's name and retention, and returns the prefix of that consumer's keys in
+   * the inbox.
    *
    * @throws IllegalArgumentException if the name or the retention is invalid
    */

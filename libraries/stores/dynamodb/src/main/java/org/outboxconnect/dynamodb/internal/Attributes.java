@@ -28,15 +28,20 @@ public final class Attributes {
 
   public static final String AGGREGATE = "aggregate";
 
-  /** The sequence number in the key of an aggregate's counter, which is the item that holds the aggregate's highest sequence number. */
+  /**
+   * The sequence number in the key of an aggregate's counter, which is the item that holds the
+   * aggregate's highest sequence number.
+   */
   public static final long COUNTER = 0;
 
   public static final String CONDITION_FAILED = "ConditionalCheckFailed";
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * The offset that is added to the attribute {@code pending}, which holds the bucket, when an event is held, which means that it has to wait. That moves the event to another partition of the index of unpublished events, where normal polls do not look.
-   * Every release reads only the low 64 bits of that number, and so still finds the bucket.
+   * The offset that is added to the attribute {@code pending}, which holds the bucket, when an
+   * event is held, which means that it has to wait. That moves the event to another partition of
+   * the index of unpublished events, where normal polls do not look. Every release reads only the
+   * low 64 bits of that number, and so still finds the bucket.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
 
@@ -98,7 +103,10 @@ public final class Attributes {
         .contains(reason.code());
   }
 
-  /** Sums the sizes in bytes of an item's attribute names, strings and binary values. Nested values are not counted. */
+  /**
+   * Sums the sizes in bytes of an item's attribute names, strings and binary values. Nested values
+   * are not counted.
+   */
   public static long textBytes(Map<String, AttributeValue> item) {
     return item.entrySet().stream()
         .mapToLong(
@@ -145,7 +153,10 @@ public final class Attributes {
         : number;
   }
 
-  /** Maps each placeholder {@code #name} in the expressions to the attribute {@code name}. Expressions need placeholders, because many attribute names are reserved words in DynamoDB. */
+  /**
+   * Maps each placeholder {@code #name} in the expressions to the attribute {@code name}.
+   * Expressions need placeholders, because many attribute names are reserved words in DynamoDB.
+   */
   static Map<String, String> names(String expressions) {
     return Pattern.compile("#(\\w+)")
         .matcher(expressions)

@@ -9,8 +9,8 @@ import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedExce
 import software.amazon.awssdk.services.dynamodb.model.TransactionConflictException;
 
 /**
- * Retries the writes to one table while it is throttled. The relay waits for the writes that mark its events as published, and so
- * sends no faster than the table allows. Thread-safe.
+ * Retries the writes to one table while it is throttled. The relay waits for the writes that mark
+ * its events as published, and so sends no faster than the table allows. Thread-safe.
  */
 final class ConditionalWrites {
   private static final int MAX_CONFLICTS = 5;
@@ -34,7 +34,9 @@ final class ConditionalWrites {
       } catch (ConditionalCheckFailedException e) {
         return false;
       } catch (TransactionConflictException e) {
-        // Retry a few times, because the conflict can be harmless. When two writers try to store an event under the same sequence number, the losing transaction briefly locks the item that the winner has stored.
+        // Retry a few times, because the conflict can be harmless. When two writers try to store an
+        // event under the same sequence number, the losing transaction briefly locks the item that
+        // the winner has stored.
         if (++conflicts == MAX_CONFLICTS) {
           throw e;
         }
@@ -48,7 +50,9 @@ final class ConditionalWrites {
       } catch (ApiCallTimeoutException e) {
         if (lastSuccessNanos - start < 0
             || System.nanoTime() - lastSuccessNanos > MAX_STANDSTILL_NANOS) {
-          // Give up, because no other write has succeeded since this one began, or in the last minute. While other writes succeed, a timeout only means that the SDK's own retries took that long, and the write is retried.
+          // Give up, because no other write has succeeded since this one began, or in the last
+          // minute. While other writes succeed, a timeout only means that the SDK's own retries
+          // took that long, and the write is retried.
           throw e;
         }
       }

@@ -41,7 +41,8 @@ final class DynamoDbEvents extends DynamoDbState {
       "#aggregate, #sequence, #id, #event_type, #size, #created_at, #pending, #published_at, #replay";
 
   /**
-   * The key that {@link #rehearse} tries to update. No aggregate has this key, because an aggregate's key has a space between its type and its ID.
+   * The key that {@link #rehearse} tries to update. No aggregate has this key, because an
+   * aggregate's key has a space between its type and its ID.
    */
   private static final String REHEARSAL = "rehearsal";
 
@@ -80,8 +81,10 @@ final class DynamoDbEvents extends DynamoDbState {
   }
 
   /**
-   * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked as published after a while.
-   * This finds the items that lack {@code pending} or {@code created_at}. Such an item appears in the stream, but not in the {@link PendingIndex}, so no poll reads it.
+   * Fetches the events that the table's DynamoDB stream has reported, but that are still not marked
+   * as published after a while. This finds the items that lack {@code pending} or {@code
+   * created_at}. Such an item appears in the stream, but not in the {@link PendingIndex}, so no
+   * poll reads it.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {

@@ -19,7 +19,8 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /**
- * Provides the store for URLs of the form {@code dynamodb://REGION/PREFIX}. The tables are named {@code PREFIX.outbox} and so on.
+ * Provides the store for URLs of the form {@code dynamodb://REGION/PREFIX}. The tables are named
+ * {@code PREFIX.outbox} and so on.
  */
 public final class DynamoDbProvider extends DocumentProvider {
 
@@ -85,7 +86,8 @@ public final class DynamoDbProvider extends DocumentProvider {
         default -> Failure.OTHER;
       };
     } else if (failure instanceof SdkClientException) {
-      // Missing credentials count as a transient failure, which a relay retries, because the SDK's chain of credential providers can fail briefly even if it is configured correctly.
+      // Missing credentials count as a transient failure, which a relay retries, because the SDK's
+      // chain of credential providers can fail briefly even if it is configured correctly.
       return String.valueOf(failure.getMessage()).contains("Unable to load credentials")
           ? Failure.NO_CREDENTIALS
           : Failure.UNAVAILABLE;

@@ -18,7 +18,10 @@ import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 
-/** Reads and writes the state table of an outbox. That table holds the shared state, which records which relay owns which buckets, and an entry for each parked event. */
+/**
+ * Reads and writes the state table of an outbox. That table holds the shared state, which records
+ * which relay owns which buckets, and an entry for each parked event.
+ */
 abstract class DynamoDbState extends Tables implements EventCollection {
 
   private static final String VERSION = "version";
@@ -69,7 +72,8 @@ abstract class DynamoDbState extends Tables implements EventCollection {
               ? new Versioned(0, "")
               : new Versioned(Attributes.whole(item, VERSION), requireNonNull(item.get(TEXT)).s()));
     } catch (DynamoDbException e) {
-      // The outbox is not installed. Either the table is missing, or the application has a table of this name with a different key schema, which causes a ValidationException.
+      // The outbox is not installed. Either the table is missing, or the application has a table of
+      // this name with a different key schema, which causes a ValidationException.
       if (e instanceof ResourceNotFoundException
           || "ValidationException".equals(e.awsErrorDetails().errorCode())) {
         return Optional.empty();
@@ -111,7 +115,8 @@ abstract class DynamoDbState extends Tables implements EventCollection {
     List<TransactWriteItem> actions = new ArrayList<>(List.of(Attributes.action(put)));
     entries.forEach((name, text) -> actions.add(change(name, next.version(), text)));
     try {
-      // Use a transaction even for a single item, because a transaction has an idempotency token. Without the token, the SDK's retry of a write that had succeeded would report a conflict.
+      // Use a transaction even for a single item, because a transaction has an idempotency token.
+      // Without the token, the SDK's retry of a write that had succeeded would report a conflict.
       client.transactWriteItems(request -> request.transactItems(actions));
       return true;
     } catch (TransactionCanceledException e) {

@@ -7,7 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.document.internal.Item;
 
-/** The new events that the table's DynamoDB stream has reported, and that this relay has not marked as published. Thread-safe. */
+/**
+ * The new events that the table's DynamoDB stream has reported, and that this relay has not marked
+ * as published. Thread-safe.
+ */
 final class Insertions {
   private static final int MAX_KEYS = 10_000;
   private static final long INDEX_LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -28,7 +31,8 @@ final class Insertions {
   }
 
   /**
-   * Removes the keys of the events that have waited longer than the {@link PendingIndex} may lag behind the table. Returns the removed keys that belong to the given buckets.
+   * Removes the keys of the events that have waited longer than the {@link PendingIndex} may lag
+   * behind the table. Returns the removed keys that belong to the given buckets.
    */
   List<String> takeOverdue(Set<Integer> buckets) {
     long now = System.nanoTime();

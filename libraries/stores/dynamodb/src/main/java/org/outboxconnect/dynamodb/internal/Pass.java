@@ -81,7 +81,9 @@ final class Pass implements Cursor {
               next,
               next < range.getMin() ? MAX_QUERIED / 10 : next - range.getMin() + 2);
       if (page.isEmpty() || page.get(0).event().position() != next) {
-        // The query did not return the expected event, so read it again in a transaction. A query can see only a part of a writer's transaction, whereas a transactional read sees all or nothing.
+        // The query did not return the expected event, so read it again in a transaction. A query
+        // can see only a part of a writer's transaction, whereas a transactional read sees all or
+        // nothing.
         Optional<Item> missed = transactionalRead(aggregate, next);
         if (missed.isEmpty()) {
           next = page.isEmpty() ? floor : page.get(0).event().position();

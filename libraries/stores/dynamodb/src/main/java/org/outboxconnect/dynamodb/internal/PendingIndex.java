@@ -25,7 +25,11 @@ import software.amazon.awssdk.services.dynamodb.model.ScanResponse;
 import software.amazon.awssdk.services.dynamodb.paginators.QueryIterable;
 
 /**
- * Reads the sparse index of unpublished events. An event that has to wait can be <i>held</i>, which moves it to a separate partition of the index. While no event is held, this class scans the index, because one scan costs less than a query for each bucket. While events are held, it queries only the buckets for which the DynamoDB stream has reported new events, and all buckets every few seconds.
+ * Reads the sparse index of unpublished events. An event that has to wait can be <i>held</i>, which
+ * moves it to a separate partition of the index. While no event is held, this class scans the
+ * index, because one scan costs less than a query for each bucket. While events are held, it
+ * queries only the buckets for which the DynamoDB stream has reported new events, and all buckets
+ * every few seconds.
  */
 final class PendingIndex {
 
@@ -34,7 +38,8 @@ final class PendingIndex {
   private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(9);
 
   /**
-   * How long a change may take to reach the index. A change that takes longer is found by the next read of all buckets.
+   * How long a change may take to reach the index. A change that takes longer is found by the next
+   * read of all buckets.
    */
   private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -75,7 +80,9 @@ final class PendingIndex {
   }
 
   /**
-   * Lists the indexed events, by a scan or by a query for each bucket. An event can be missing from the index while it moves to the partition for held events, so a scan at such a time is repeated later.
+   * Lists the indexed events, by a scan or by a query for each bucket. An event can be missing from
+   * the index while it moves to the partition for held events, so a scan at such a time is repeated
+   * later.
    */
   Cursor read(Set<Integer> buckets, boolean includesHeld) {
     long now = nanoTime.getAsLong();
@@ -139,7 +146,9 @@ final class PendingIndex {
   }
 
   /**
-   * Finds the oldest matching event that is not a replay. A lane is one partition of the index: each bucket has a lane for its held events, and a lane for its other events. Each lane is sorted by age, so its first match is enough.
+   * Finds the oldest matching event that is not a replay. A lane is one partition of the index:
+   * each bucket has a lane for its held events, and a lane for its other events. Each lane is
+   * sorted by age, so its first match is enough.
    */
   Optional<Item> oldest(Predicate<Item> matches) {
     List<AttributeValue> lanes =

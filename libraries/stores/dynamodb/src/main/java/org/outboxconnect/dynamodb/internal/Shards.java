@@ -21,7 +21,9 @@ import software.amazon.awssdk.services.dynamodb.model.StreamDescription;
 import software.amazon.awssdk.services.dynamodb.streams.DynamoDbStreamsClient;
 
 /**
- * Reads all open shards of a DynamoDB stream, and their children after a split. The stream only serves to signal the relay that there are new events, so the order of its records does not matter.
+ * Reads all open shards of a DynamoDB stream, and their children after a split. The stream only
+ * serves to signal the relay that there are new events, so the order of its records does not
+ * matter.
  */
 final class Shards {
 
@@ -29,7 +31,8 @@ final class Shards {
   private static final long MAX_PAUSE_MILLIS = 1_000;
 
   /**
-   * How often the signal is repeated after new events, so that the relay reads again once the index of unpublished events, which lags behind the table, has caught up.
+   * How often the signal is repeated after new events, so that the relay reads again once the index
+   * of unpublished events, which lags behind the table, has caught up.
    */
   private static final int REPEATED_SIGNALS = 2;
 
@@ -42,13 +45,17 @@ final class Shards {
   private final Set<String> known = new HashSet<>();
   private final Map<String, String> iterators = new HashMap<>();
 
-  /** The shards that have ended, and whose child shards have not been found yet. DynamoDB may list the children only a little later. */
+  /**
+   * The shards that have ended, and whose child shards have not been found yet. DynamoDB may list
+   * the children only a little later.
+   */
   private final Set<String> childless = new HashSet<>();
 
   private int rounds;
 
   /**
-   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When it finds a new shard, it passes all buckets, because it may have missed some of that shard's records.
+   * Creates a reader that passes the bucket of each new event to {@code onInsert}. When it finds a
+   * new shard, it passes all buckets, because it may have missed some of that shard's records.
    */
   Shards(DynamoDbStreamsClient client, String stream, IntConsumer onInsert, Insertions insertions) {
     this.insertions = insertions;
@@ -65,7 +72,8 @@ final class Shards {
       if (quiet <= REPEATED_SIGNALS) {
         signal.run();
       }
-      // Use the longest pause while waiting for the child of an ended shard. Every round then lists the shards, and DescribeStream allows only ten calls a second.
+      // Use the longest pause while waiting for the child of an ended shard. Every round then lists
+      // the shards, and DescribeStream allows only ten calls a second.
       TimeUnit.MILLISECONDS.sleep(
           childless.isEmpty()
               ? Math.min(MAX_PAUSE_MILLIS, MIN_PAUSE_MILLIS << quiet)
@@ -100,7 +108,9 @@ final class Shards {
   }
 
   /**
-   * Opens the shards that are new, and returns whether there were any. Each new shard is read from its end. Its earlier records can be skipped, because the relay is then signalled, and finds those events in the table's index.
+   * Opens the shards that are new, and returns whether there were any. Each new shard is read from
+   * its end. Its earlier records can be skipped, because the relay is then signalled, and finds
+   * those events in the table's index.
    */
   private boolean openNewShards() {
     List<Shard> shards = new ArrayList<>();

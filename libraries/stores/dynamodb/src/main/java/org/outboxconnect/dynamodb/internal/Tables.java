@@ -31,7 +31,11 @@ import software.amazon.awssdk.services.dynamodb.model.TableStatus;
 import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 import software.amazon.awssdk.services.dynamodb.waiters.DynamoDbWaiter;
 
-/** Defines the DynamoDB tables of an outbox or inbox, which use on-demand billing. The first table holds the events or the inbox entries, and has a time to live. An outbox has a second table for the state that its relays share. */
+/**
+ * Defines the DynamoDB tables of an outbox or inbox, which use on-demand billing. The first table
+ * holds the events or the inbox entries, and has a time to live. An outbox has a second table for
+ * the state that its relays share.
+ */
 class Tables implements Definition {
 
   static final String PENDING_INDEX = "pending";
@@ -70,7 +74,8 @@ class Tables implements Definition {
   }
 
   /**
-   * The definitions of an outbox's tables. The state has a table of its own, so that the relays' frequent renewals of their leases do not appear in the stream of the events table.
+   * The definitions of an outbox's tables. The state has a table of its own, so that the relays'
+   * frequent renewals of their leases do not appear in the stream of the events table.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =
@@ -214,7 +219,8 @@ class Tables implements Definition {
           "Table [%s] has another key, or lacks its index".formatted(name),
           "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
     }
-    // The events table is recognized by its index. For the state table and the inbox, check a sample of the items, because many tables of an application have the same keys.
+    // The events table is recognized by its index. For the state table and the inbox, check a
+    // sample of the items, because many tables of an application have the same keys.
     boolean isReadable =
         table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
     if (!wanted.hasGlobalSecondaryIndexes()

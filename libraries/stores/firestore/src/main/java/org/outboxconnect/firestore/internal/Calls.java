@@ -16,7 +16,9 @@ import org.outboxconnect.document.internal.Failure;
 public final class Calls {
 
   /**
-   * The maximum number of changes per commit. Firestore allows 500 writes, and one is reserved for a conditional write, which checks that the state that the outbox's relays share has not changed.
+   * The maximum number of changes per commit. Firestore allows 500 writes, and one is reserved for
+   * a conditional write, which checks that the state that the outbox's relays share has not
+   * changed.
    */
   private static final int MAX_WRITES = 499;
 
@@ -50,7 +52,8 @@ public final class Calls {
 
   /**
    * Commits changes in order and in parts. A commit may touch 10 MiB of documents, whose sizes only
-   * Firestore knows, so if Firestore rejects a part, this method tries again with parts of half the size.
+   * Firestore knows, so if Firestore rejects a part, this method tries again with parts of half the
+   * size.
    */
   public static <T> void inParts(List<T> all, Consumer<List<T>> commit) {
     int size = MAX_WRITES;

@@ -9,10 +9,17 @@ import org.outboxconnect.document.internal.StoredForm;
 
 /**
  * The IDs of event documents. Event IDs rise with time, which would send all writes to one of
- * Firestore's key ranges, so a document's ID is the event ID with a hash in front. Relays of earlier releases cannot publish such a document. Writers therefore add the hash only if the outbox has a <i>switch</i> document (see {@link #switchOf}). Only a new installation gets that document automatically.
+ * Firestore's key ranges, so a document's ID is the event ID with a hash in front. Relays of
+ * earlier releases cannot publish such a document. Writers therefore add the hash only if the
+ * outbox has a <i>switch</i> document (see {@link #switchOf}). Only a new installation gets that
+ * document automatically.
  */
 public final class EventKeys {
-  /** A field of the switch document. If it is true, the outbox may hold events whose keys have no hash, so a writer also has to look for its event ID without the hash in order to detect a duplicate. */
+  /**
+   * A field of the switch document. If it is true, the outbox may hold events whose keys have no
+   * hash, so a writer also has to look for its event ID without the hash in order to detect a
+   * duplicate.
+   */
   public static final String HAS_PLAIN_KEYS = "has_plain_keys";
 
   private static final Pattern HASH = Pattern.compile("^[0-9a-f]{4}_");
@@ -20,7 +27,8 @@ public final class EventKeys {
   private EventKeys() {}
 
   /**
-   * The document that switches an outbox's writers to hashed keys. It is stored in the collection of the aggregates' sequence counters. Their IDs are hashes, so its ID cannot collide with them.
+   * The document that switches an outbox's writers to hashed keys. It is stored in the collection
+   * of the aggregates' sequence counters. Their IDs are hashes, so its ID cannot collide with them.
    */
   public static DocumentReference switchOf(Firestore firestore, String outbox) {
     return firestore.collection(outbox + StoredForm.COUNTERS_SUFFIX).document("spread-keys");

@@ -13,8 +13,9 @@ import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * The collections of an outbox or inbox. One document, the <i>marker</i>, shows that they are installed. Indexes and the TTL
- * policy belong to another API, so this class does not create them. {@link #script} returns the commands that do.
+ * The collections of an outbox or inbox. One document, the <i>marker</i>, shows that they are
+ * installed. Indexes and the TTL policy belong to another API, so this class does not create them.
+ * {@link #script} returns the commands that do.
  */
 public class FirestoreCollections implements Definition {
 
@@ -49,7 +50,10 @@ public class FirestoreCollections implements Definition {
     this.names = names;
   }
 
-  /** The document that marks an outbox as installed. The same document holds the state that the outbox's relays share. */
+  /**
+   * The document that marks an outbox as installed. The same document holds the state that the
+   * outbox's relays share.
+   */
   public static DocumentReference markerOfOutbox(Firestore firestore, String name) {
     return firestore.collection(name + StoredForm.STATE_SUFFIX).document(StoredForm.STATE_KEY);
   }
@@ -71,7 +75,9 @@ public class FirestoreCollections implements Definition {
   @Override
   public void requireOurs() {
     boolean isInstalled = exists();
-    for (String name : names) { // Check a sample of the documents instead of requiring empty collections, because a writer may have stored events before the installation.
+    for (String name :
+        names) { // Check a sample of the documents instead of requiring empty collections, because
+      // a writer may have stored events before the installation.
       if (!store
           .await(store.firestore().collection(name).limit(SAMPLE).get())
           .getDocuments()
@@ -95,7 +101,8 @@ public class FirestoreCollections implements Definition {
       return document.get(TEXT) instanceof String text
           && Map.of(TEXT, text).equals(document.getData());
     }
-    // Before the installation, a document counts as our event only if it has all of these fields. Afterwards, one field is enough, because an installed outbox can contain invalid events.
+    // Before the installation, a document counts as our event only if it has all of these fields.
+    // Afterwards, one field is enough, because an installed outbox can contain invalid events.
     Stream<String> fields =
         Stream.of(StoredForm.AGGREGATE_ID, StoredForm.SEQUENCE, StoredForm.PAYLOAD);
     return isInstalled ? fields.anyMatch(document::contains) : fields.allMatch(document::contains);

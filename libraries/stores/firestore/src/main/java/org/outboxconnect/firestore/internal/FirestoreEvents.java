@@ -39,7 +39,11 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in Firestore. The cursor of {@link #pending} reads each group of buckets at one point in time, in the order of the sequence numbers. The field {@code pending} holds an event's bucket, or its bucket plus 64 if the event is <i>held</i>, which means that it has to wait and normal polls skip it. These two values are the bucket's <i>lanes</i>. A separate field for held events would not work, because no query can ask for the documents that lack a field.
+ * An outbox in Firestore. The cursor of {@link #pending} reads each group of buckets at one point
+ * in time, in the order of the sequence numbers. The field {@code pending} holds an event's bucket,
+ * or its bucket plus 64 if the event is <i>held</i>, which means that it has to wait and normal
+ * polls skip it. These two values are the bucket's <i>lanes</i>. A separate field for held events
+ * would not work, because no query can ask for the documents that lack a field.
  */
 final class FirestoreEvents extends FirestoreState {
 
@@ -61,7 +65,8 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Divides the buckets into groups, with one query for each. The given lanes of one bucket are always in the same query, so that the bucket's events are returned in order.
+   * Divides the buckets into groups, with one query for each. The given lanes of one bucket are
+   * always in the same query, so that the bucket's events are returned in order.
    */
   private Stream<Query> inGroups(Set<Integer> buckets, List<Integer> lanes) {
     return Items.chunks(buckets.stream().sorted().toList(), MAX_BUCKETS / lanes.size()).stream()
@@ -98,7 +103,9 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Finds the events whose {@code pending} is not a bucket. It uses the same index as {@link #watch}, which has those events and also the events without a sequence number. A value that is not a number sorts before or after all numbers, so the two queries find it too.
+   * Finds the events whose {@code pending} is not a bucket. It uses the same index as {@link
+   * #watch}, which has those events and also the events without a sequence number. A value that is
+   * not a number sorts before or after all numbers, so the two queries find it too.
    */
   @Override
   public List<Item> suspects(Set<Integer> buckets) {
@@ -122,7 +129,8 @@ final class FirestoreEvents extends FirestoreState {
   }
 
   /**
-   * Moves pending events to their held lanes. Each update requires that the document is unchanged since it was read, so that an event that has just been published does not become pending again.
+   * Moves pending events to their held lanes. Each update requires that the document is unchanged
+   * since it was read, so that an event that has just been published does not become pending again.
    */
   @Override
   public void hold(List<Item> items, long stateVersion) {

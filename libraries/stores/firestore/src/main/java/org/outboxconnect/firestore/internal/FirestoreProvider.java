@@ -17,7 +17,10 @@ import org.outboxconnect.document.internal.DocumentDatabase;
 import org.outboxconnect.document.internal.DocumentProvider;
 import org.outboxconnect.document.internal.Failure;
 
-/** Provides the store for URLs of the forms {@code firestore://PROJECT} and {@code firestore://PROJECT/DATABASE}. */
+/**
+ * Provides the store for URLs of the forms {@code firestore://PROJECT} and {@code
+ * firestore://PROJECT/DATABASE}.
+ */
 public final class FirestoreProvider extends DocumentProvider {
 
   private static final Pattern FORM =
@@ -44,7 +47,8 @@ public final class FirestoreProvider extends DocumentProvider {
   /**
    * Creates a client that is not shared with other callers.
    *
-   * @param emulator the {@code host:port} of an emulator, to which no real credentials are sent; null to use Google's service
+   * @param emulator the {@code host:port} of an emulator, to which no real credentials are sent;
+   *     null to use Google's service
    */
   public static Firestore connect(String project, String database, @Nullable String emulator) {
     FirestoreOptions.Builder options =
@@ -59,7 +63,9 @@ public final class FirestoreProvider extends DocumentProvider {
     if (System.getenv("FIRESTORE_EMULATOR_HOST") == null) {
       try {
         options.setCredentials(
-            GoogleCredentials.getApplicationDefault()); // Load the credentials here instead of leaving that to the SDK, which would hide the cause of a failure.
+            GoogleCredentials
+                .getApplicationDefault()); // Load the credentials here instead of leaving that to
+        // the SDK, which would hide the cause of a failure.
       } catch (IOException e) {
         throw new Failure.Known(Failure.NO_CREDENTIALS, String.valueOf(e.getMessage()));
       }

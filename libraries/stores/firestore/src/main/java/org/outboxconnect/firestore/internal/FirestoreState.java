@@ -16,7 +16,10 @@ import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Stores the state that the relays of an outbox share. It consists of the relays' leases, which record who owns which buckets, and of an entry for each parked event. The leases are in the document that also marks the outbox as installed, and the entries are the other documents of the same collection.
+ * Stores the state that the relays of an outbox share. It consists of the relays' leases, which
+ * record who owns which buckets, and of an entry for each parked event. The leases are in the
+ * document that also marks the outbox as installed, and the entries are the other documents of the
+ * same collection.
  */
 abstract class FirestoreState extends FirestoreCollections implements EventCollection {
 
@@ -92,7 +95,8 @@ abstract class FirestoreState extends FirestoreCollections implements EventColle
 
   /**
    * Commits the batch together with a change of the state, and returns false if the state has
-   * another version. It uses a precondition instead of a transaction, because a relay that froze during a transaction would keep the state's document locked.
+   * another version. It uses a precondition instead of a transaction, because a relay that froze
+   * during a transaction would keep the state's document locked.
    */
   final boolean commitIfState(WriteBatch batch, long version, Map<String, Object> change) {
     DocumentSnapshot current = store.await(marker.get());

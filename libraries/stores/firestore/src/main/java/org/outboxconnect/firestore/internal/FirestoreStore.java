@@ -34,7 +34,8 @@ public record FirestoreStore(Firestore firestore, Duration timeout) implements D
 
   @Override
   public List<String> outboxCandidates() {
-    // List the collections on another thread, so that the timeout applies. The SDK's listing has no asynchronous form, and would retry for minutes.
+    // List the collections on another thread, so that the timeout applies. The SDK's listing has no
+    // asynchronous form, and would retry for minutes.
     return await(
         CompletableFuture.supplyAsync(
             () ->

@@ -11,7 +11,10 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Reads a query page by page. If {@code isSnapshot} is true, all pages show the database as it was when the first page was read. Without that fixed time, an event could commit in a range that the cursor has already passed. A later event of the same aggregate could then appear on the next page, and be sent first.
+ * Reads a query page by page. If {@code isSnapshot} is true, all pages show the database as it was
+ * when the first page was read. Without that fixed time, an event could commit in a range that the
+ * cursor has already passed. A later event of the same aggregate could then appear on the next
+ * page, and be sent first.
  */
 final class Pages implements Cursor {
   private final FirestoreStore store;

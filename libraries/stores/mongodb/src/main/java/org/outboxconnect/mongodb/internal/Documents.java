@@ -21,7 +21,8 @@ import org.outboxconnect.document.internal.Item;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Converts documents into items. It reads the raw BSON values, because a codec could fail on an unexpected value or change it.
+ * Converts documents into items. It reads the raw BSON values, because a codec could fail on an
+ * unexpected value or change it.
  */
 final class Documents {
   static final int PAGE = 2_000;

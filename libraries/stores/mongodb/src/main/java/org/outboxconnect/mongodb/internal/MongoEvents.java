@@ -44,7 +44,9 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in MongoDB. A <i>pass</i>, which is one run through the cursor of {@link #pending}, reads one majority-committed snapshot in the order of the sequence numbers. A <i>held</i> event is one that has to wait, and that a relay has flagged so that normal polls skip it.
+ * An outbox in MongoDB. A <i>pass</i>, which is one run through the cursor of {@link #pending},
+ * reads one majority-committed snapshot in the order of the sequence numbers. A <i>held</i> event
+ * is one that has to wait, and that a relay has flagged so that normal polls skip it.
  */
 public final class MongoEvents extends MongoState {
 
@@ -52,7 +54,9 @@ public final class MongoEvents extends MongoState {
   private static final int OLDEST_AT_ONCE = 10_000;
 
   /**
-   * The minimum number of events for which {@link #mark} uses transactions, which are faster for a backlog. It marks fewer events without a transaction, because a relay that freezes during a transaction keeps its locks for a minute.
+   * The minimum number of events for which {@link #mark} uses transactions, which are faster for a
+   * backlog. It marks fewer events without a transaction, because a relay that freezes during a
+   * transaction keeps its locks for a minute.
    */
   private static final int BACKLOG = 500;
 
@@ -83,8 +87,8 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Lists the unpublished events of these buckets. Until {@code outboxctl install} has added the indexes for
-   * polling and for held events, every pass includes the held events.
+   * Lists the unpublished events of these buckets. Until {@code outboxctl install} has added the
+   * indexes for polling and for held events, every pass includes the held events.
    */
   @Override
   public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
@@ -94,7 +98,8 @@ public final class MongoEvents extends MongoState {
         if (!includesHeld) {
           return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
-        // Clear the held flag of published events. Earlier releases leave it set, and it would hide the event from polls if the event were replayed.
+        // Clear the held flag of published events. Earlier releases leave it set, and it would hide
+        // the event from polls if the event were replayed.
         events.updateMany(
             and(IS_HELD, eq(StoredForm.PENDING, null)),
             Updates.unset(StoredForm.HELD),
@@ -241,7 +246,9 @@ public final class MongoEvents extends MongoState {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
     }
-    // Mark in parallel transactions, because marking takes the server longer than all other work. A transaction writes one oplog entry instead of one for each event, and two transactions can use two of the server's cores.
+    // Mark in parallel transactions, because marking takes the server longer than all other work. A
+    // transaction writes one oplog entry instead of one for each event, and two transactions can
+    // use two of the server's cores.
     Parallel.map(
         Items.chunks(items, Math.min(Documents.PAGE, (items.size() + 1) / 2)),
         chunk -> {

@@ -34,7 +34,8 @@ public record MongoInboxCollection(MongoDatabase database) implements Definition
 
   @Override
   public void create() {
-    if (exists()) { // Do not create an existing index again, because a consumer may lack the privilege createIndex.
+    if (exists()) { // Do not create an existing index again, because a consumer may lack the
+      // privilege createIndex.
       return;
     }
     inbox()

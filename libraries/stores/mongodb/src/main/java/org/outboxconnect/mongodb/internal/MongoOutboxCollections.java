@@ -20,10 +20,16 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.StoredForm;
 import org.outboxconnect.storeadmin.Finding;
 
-/** Defines the three collections of an outbox: the events, the sequence counters of the aggregates, and the state that the relays share. */
+/**
+ * Defines the three collections of an outbox: the events, the sequence counters of the aggregates,
+ * and the state that the relays share.
+ */
 class MongoOutboxCollections implements Definition {
 
-  /** An index of the events. Query hints refer to it by its keys, so it still works under another name. */
+  /**
+   * An index of the events. Query hints refer to it by its keys, so it still works under another
+   * name.
+   */
   record Index(String name, Bson keys, Bson filter) {}
 
   static final Bson IS_PENDING = Filters.gte(StoredForm.PENDING, 0);

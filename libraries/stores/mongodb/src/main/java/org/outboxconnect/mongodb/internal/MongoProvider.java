@@ -51,7 +51,10 @@ public final class MongoProvider extends DocumentProvider {
     this(null);
   }
 
-  /** Creates a provider with this DNS client, or with the driver's own client if {@code dns} is null. */
+  /**
+   * Creates a provider with this DNS client, or with the driver's own client if {@code dns} is
+   * null.
+   */
   MongoProvider(@Nullable DnsClient dns) {
     super("mongodb", "mongodb+srv");
     this.dns = dns;
@@ -85,8 +88,9 @@ public final class MongoProvider extends DocumentProvider {
   }
 
   /**
-   * Parses the URL with its login. For a {@code mongodb+srv} URL, the driver looks up further options in DNS while it parses. The driver's
-   * error can quote the URL, so it is omitted if it may contain a secret.
+   * Parses the URL with its login. For a {@code mongodb+srv} URL, the driver looks up further
+   * options in DNS while it parses. The driver's error can quote the URL, so it is omitted if it
+   * may contain a secret.
    */
   private static ConnectionString parse(StoreUrl url, @Nullable DnsClient dns) {
     String login =
@@ -120,8 +124,8 @@ public final class MongoProvider extends DocumentProvider {
   }
 
   /**
-   * Describes a failure briefly. The driver's own messages are too long, because they include the server's whole answer, or the
-   * state of the cluster.
+   * Describes a failure briefly. The driver's own messages are too long, because they include the
+   * server's whole answer, or the state of the cluster.
    */
   @Override
   protected Hinted describe(RuntimeException failure) {
@@ -145,7 +149,10 @@ public final class MongoProvider extends DocumentProvider {
 
   @Override
   protected Failure classify(RuntimeException failure) {
-    if (failure.getCause() instanceof MongoSocketException) { // Check the cause first, so that a network failure during a login does not count as a refused login.
+    if (failure.getCause()
+        instanceof
+        MongoSocketException) { // Check the cause first, so that a network failure during a login
+      // does not count as a refused login.
       return Failure.UNAVAILABLE;
     } else if (failure instanceof MongoSecurityException
         || (failure instanceof MongoServerException

@@ -19,12 +19,16 @@ import org.outboxconnect.document.internal.EventCollection;
 import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
-/** Reads and writes the state collection of an outbox. It holds the relays' leases, which record who owns which buckets, and an entry for each parked event. */
+/**
+ * Reads and writes the state collection of an outbox. It holds the relays' leases, which record who
+ * owns which buckets, and an entry for each parked event.
+ */
 abstract class MongoState extends MongoOutboxCollections implements EventCollection {
 
   /**
-   * How far the last write that a majority of the replica set has stored may lag behind the primary's last write. An idle primary writes only every ten
-   * seconds, so a small lag proves nothing.
+   * How far the last write that a majority of the replica set has stored may lag behind the
+   * primary's last write. An idle primary writes only every ten seconds, so a small lag proves
+   * nothing.
    */
   private static final Duration MAX_MAJORITY_LAG = Duration.ofSeconds(25);
 

@@ -98,7 +98,8 @@ public final class MongoStore implements DocumentDatabase {
   }
 
   /**
-   * Closes the client on another thread, so that the caller does not block. The driver ends its server sessions before it closes, and would keep the caller waiting if the server hangs.
+   * Closes the client on another thread, so that the caller does not block. The driver ends its
+   * server sessions before it closes, and would keep the caller waiting if the server hangs.
    */
   @Override
   public void close() {

@@ -70,7 +70,9 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   }
 
   /**
-   * Runs a check, and returns false if the login lacks a privilege for it. Such a check is skipped, so that an application's login can complete an installation even if it lacks some of the privileges to inspect the collections.
+   * Runs a check, and returns false if the login lacks a privilege for it. Such a check is skipped,
+   * so that an application's login can complete an installation even if it lacks some of the
+   * privileges to inspect the collections.
    */
   private static boolean ifAllowed(BooleanSupplier question) {
     try {

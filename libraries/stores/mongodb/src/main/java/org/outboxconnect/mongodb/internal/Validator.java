@@ -45,8 +45,8 @@ record Validator(MongoDatabase database, String collection) {
 
   /**
    * Adds the validator if it is missing and the user has the privilege. An application's user may
-   * create a collection, but seldom change one. In that case, {@code outboxctl doctor} reports the missing
-   * validator.
+   * create a collection, but seldom change one. In that case, {@code outboxctl doctor} reports the
+   * missing validator.
    */
   void install() {
     if (!isMissing()) {

@@ -11,12 +11,17 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSession.Share;
 
 /**
- * The advisory locks of a polling relay's database session. The session holds an exclusive lock for each bucket that it owns. Embedded relays that divide the buckets also hold one shared lock, through which they count each other. Another shared lock declares the relay's <i>destination</i>, a digest of the topics and the Kafka cluster to which it sends.
+ * The advisory locks of a polling relay's database session. The session holds an exclusive lock for
+ * each bucket that it owns. Embedded relays that divide the buckets also hold one shared lock,
+ * through which they count each other. Another shared lock declares the relay's <i>destination</i>,
+ * a digest of the topics and the Kafka cluster to which it sends.
  */
 final class BucketLocks {
 
   /**
-   * Applies a lock function to each bucket. The lock keys are the same as in earlier releases of the connector, so that relays of different releases exclude each other. The keys are 64-bit hashes, so an application will not use one of them by chance.
+   * Applies a lock function to each bucket. The lock keys are the same as in earlier releases of
+   * the connector, so that relays of different releases exclude each other. The keys are 64-bit
+   * hashes, so an application will not use one of them by chance.
    */
   private static final String BUCKETS =
       "SELECT bucket FROM unnest(?::integer[]) AS bucket WHERE %s(hashtextextended(?, bucket))";
@@ -65,7 +70,9 @@ final class BucketLocks {
     }
     Queries.RowMapper<Share> share =
         row -> {
-          if (!row.getBoolean(3)) { // This backend does not hold the lock that was just taken, so a transaction pooler has switched the server session.
+          if (!row.getBoolean(
+              3)) { // This backend does not hold the lock that was just taken, so a transaction
+            // pooler has switched the server session.
             throw new UnusableTableException(pooler);
           }
           return new Share(row.getInt(1), row.getInt(2));
@@ -81,7 +88,8 @@ final class BucketLocks {
 
   /**
    * Returns the destinations that other sessions have declared, each with a relay's name. It also
-   * detects a transaction pooler, as {@link #share} does, because a relay that takes all buckets never calls that method.
+   * detects a transaction pooler, as {@link #share} does, because a relay that takes all buckets
+   * never calls that method.
    */
   Map<Integer, String> destinations() throws SQLException {
     record Lock(int destination, String instance, boolean isOwn) {}

@@ -4,13 +4,19 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** How a polling relay, in a Connect task or embedded, reaches the PostgreSQL server. Its {@code toString} has no secrets. */
+/**
+ * How a polling relay, in a Connect task or embedded, reaches the PostgreSQL server. Its {@code
+ * toString} has no secrets.
+ */
 public interface Endpoint extends Connections {
 
   /** The prefix of the {@code application_name} of a relay's main database session. */
   String APPLICATION = "outbox-polling";
 
-  /** Opens a connection. Pass true if the caller will use it to wait for notifications with {@code LISTEN}. */
+  /**
+   * Opens a connection. Pass true if the caller will use it to wait for notifications with {@code
+   * LISTEN}.
+   */
   Connection open(boolean listens) throws SQLException;
 
   @Override
@@ -19,7 +25,10 @@ public interface Endpoint extends Connections {
   }
 
   /**
-   * The name of an embedded relay; null for a Connect task. The two also apply the {@link SessionOptions} differently. A task passes them as startup options when it connects. An embedded relay sets them after connecting, once it has checked that the connection does not go through a pooler.
+   * The name of an embedded relay; null for a Connect task. The two also apply the {@link
+   * SessionOptions} differently. A task passes them as startup options when it connects. An
+   * embedded relay sets them after connecting, once it has checked that the connection does not go
+   * through a pooler.
    */
   @Nullable String instance();
 

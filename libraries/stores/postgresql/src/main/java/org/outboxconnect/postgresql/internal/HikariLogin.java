@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 
-/** Reads how a HikariCP pool connects, so that the relay can open its own connections instead of borrowing from the pool. */
+/**
+ * Reads how a HikariCP pool connects, so that the relay can open its own connections instead of
+ * borrowing from the pool.
+ */
 final class HikariLogin implements Supplier<UrlEndpoint.Login> {
 
   private final DataSource dataSource;
@@ -47,7 +50,9 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
   }
 
   /**
-   * Returns the pool's current login. If the pool is closed, this method looks for a new pool behind the data source. The data source can be a proxy, such as that of Spring Cloud's refresh scope, which closes its pool and creates another with a new login.
+   * Returns the pool's current login. If the pool is closed, this method looks for a new pool
+   * behind the data source. The data source can be a proxy, such as that of Spring Cloud's refresh
+   * scope, which closes its pool and creates another with a new login.
    */
   @Override
   public UrlEndpoint.Login get() {
@@ -56,7 +61,8 @@ final class HikariLogin implements Supplier<UrlEndpoint.Login> {
       current = current.isClosed() ? poolOf(dataSource).orElse(current) : current;
       pool = current;
     } catch (RuntimeException noNewPool) {
-      // Keep the old login, which may still work. The application itself reports that it cannot create a new pool.
+      // Keep the old login, which may still work. The application itself reports that it cannot
+      // create a new pool.
     }
     return new UrlEndpoint.Login(
         current.getJdbcUrl(),

@@ -9,7 +9,8 @@ import java.util.Set;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Tracks the position up to which no further row can appear in the outbox table. A row's <i>position</i> is its number from the table's sequence. Positions are assigned before
+ * Tracks the position up to which no further row can appear in the outbox table. A row's
+ * <i>position</i> is its number from the table's sequence. Positions are assigned before
  * transactions commit, so a smaller one can become visible after a larger one.
  *
  * <p>A transaction that inserts holds a lock on the table from before it gets its position until
@@ -59,19 +60,23 @@ final class Horizon {
   /** Advances the position if the transactions that were writing have ended. */
   void advance() throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(query)) {
-      statement.execute(); // The two queries run one after the other, so the last position is read before the locks.
+      statement.execute(); // The two queries run one after the other, so the last position is read
+      // before the locks.
       long last = Queries.map(statement.getResultSet(), row -> row.getLong(1)).get(0);
       statement.getMoreResults();
       Set<String> now =
           new HashSet<>(Queries.map(statement.getResultSet(), row -> row.getString(1)));
-      // While a transaction is being prepared, its locks move from its process to no process, and get another virtualtransaction. It would then seem to have ended, so the position does not advance while a prepared transaction holds the lock.
+      // While a transaction is being prepared, its locks move from its process to no process, and
+      // get another virtualtransaction. It would then seem to have ended, so the position does not
+      // advance while a prepared transaction holds the lock.
       boolean prepared = now.stream().anyMatch(writer -> writer.startsWith(PREPARED));
       if (now.isEmpty()) {
         position = last;
       } else if (!prepared && Collections.disjoint(writers, now)) {
         position = candidate;
       } else {
-        return; // Keep the candidate, which becomes the position once the transactions in writers have ended.
+        return; // Keep the candidate, which becomes the position once the transactions in writers
+        // have ended.
       }
       candidate = last;
       writers = now;

@@ -27,7 +27,10 @@ public final class Jdbc {
 
   private Jdbc() {}
 
-  /** Connects without DriverManager, which cannot see a driver that the class loader of a Kafka Connect plugin has loaded. */
+  /**
+   * Connects without DriverManager, which cannot see a driver that the class loader of a Kafka
+   * Connect plugin has loaded.
+   */
   public static Connection connect(String url, Properties properties) throws SQLException {
     Connection connection = new Driver().connect(url, properties);
     if (connection == null) {

@@ -22,7 +22,10 @@ final class OutboxReader {
 
   /**
    * Reads a batch of rows. It renders each payload as text once, and measures it in the query, so
-   * that a batch of large payloads ends early. The query also returns the current end of the WAL, for {@link #walEnd()}. The condition on the CTE {@code wal} makes PostgreSQL read the LSN after it has taken the snapshot, and before it scans the table. The LSN has to be read before the scan because the scan can itself write WAL, by pruning a page.
+   * that a batch of large payloads ends early. The query also returns the current end of the WAL,
+   * for {@link #walEnd()}. The condition on the CTE {@code wal} makes PostgreSQL read the LSN after
+   * it has taken the snapshot, and before it scans the table. The LSN has to be read before the
+   * scan because the scan can itself write WAL, by pruning a page.
    */
   private static final String ROWS =
       """
@@ -61,14 +64,16 @@ final class OutboxReader {
           .formatted(BucketLocks.bucketOf("aggregate_id"));
 
   /**
-   * The condition for rows that are given by position and ID. {@code IS TRUE} keeps the planner from turning the subquery into a join, whose plan could start by reading all unpublished rows.
+   * The condition for rows that are given by position and ID. {@code IS TRUE} keeps the planner
+   * from turning the subquery into a join, whose plan could start by reading all unpublished rows.
    */
   private static final String CHOSEN =
       "position = ANY (?) AND (id IN (SELECT unnest(?::uuid[]))) IS TRUE";
 
   /**
    * The row limit of the first query. It doubles after each batch that was not cut short by its
-   * size. It starts low, because PostgreSQL converts the payloads of all rows up to the limit to text, even those that the size limit then excludes.
+   * size. It starts low, because PostgreSQL converts the payloads of all rows up to the limit to
+   * text, even those that the size limit then excludes.
    */
   private static final int FEW = 100;
 
@@ -99,7 +104,9 @@ final class OutboxReader {
   }
 
   /**
-   * Reads the next events after a position, apart from those that {@link #SENDABLE} excludes. The query's predicate for unavailable partitions cannot be expressed in SQL, so the caller has to apply it.
+   * Reads the next events after a position, apart from those that {@link #SENDABLE} excludes. The
+   * query's predicate for unavailable partitions cannot be expressed in SQL, so the caller has to
+   * apply it.
    */
   Rows read(long after, Query query, Collection<Event> skipped) throws SQLException {
     int wanted = Math.min(limit, query.limit());

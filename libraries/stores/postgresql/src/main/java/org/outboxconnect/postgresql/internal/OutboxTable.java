@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  */
 record OutboxTable(long oid, String name, @Nullable String sequence, String parked) {
 
-  // The query calls pg_get_serial_sequence only if the column position exists. The function would fail on a missing column, and TableCheck should report that problem instead.
+  // The query calls pg_get_serial_sequence only if the column position exists. The function would
+  // fail on a missing column, and TableCheck should report that problem instead.
   private static final String FIND =
       """
       SELECT class.oid::bigint, format('%I.%I', home.nspname, class.relname),
@@ -31,7 +32,10 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Returns a row if our own schema, {@code outbox_connect}, holds the database's only installation of Outbox Connect, and the role may use that schema. The first condition is needed because, with several installations, the outbox in our schema could belong to another service. The second is needed because {@code to_regclass} fails without the privilege on the schema.
+   * Returns a row if our own schema, {@code outbox_connect}, holds the database's only installation
+   * of Outbox Connect, and the role may use that schema. The first condition is needed because,
+   * with several installations, the outbox in our schema could belong to another service. The
+   * second is needed because {@code to_regclass} fails without the privilege on the schema.
    */
   private static final String MAY_USE_OWN_SCHEMA =
       """
@@ -40,8 +44,9 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
       """;
 
   /**
-   * Finds the configured table; empty if there is none. If that is an application's own table whose trigger {@code outbox_forward} forwards its rows to an outbox, the result is that outbox. The default name also finds the outbox in our own schema, if that is the only
-   * installation.
+   * Finds the configured table; empty if there is none. If that is an application's own table whose
+   * trigger {@code outbox_forward} forwards its rows to an outbox, the result is that outbox. The
+   * default name also finds the outbox in our own schema, if that is the only installation.
    */
   static Optional<OutboxTable> find(Connection connection, String configured) throws SQLException {
     Optional<OutboxTable> named = read(connection, configured);
@@ -62,7 +67,10 @@ record OutboxTable(long oid, String name, @Nullable String sequence, String park
     return Queries.query(connection, FIND, table, configured).stream().findFirst();
   }
 
-  /** Returns the exception to throw when a relay finds that the table or its sequence has been replaced by another of the same name. */
+  /**
+   * Returns the exception to throw when a relay finds that the table or its sequence has been
+   * replaced by another of the same name.
+   */
   UnusableTableException replaced() {
     return new UnusableTableException(
         new Problem(Problem.TABLE, "Table %s was replaced.".formatted(name)));

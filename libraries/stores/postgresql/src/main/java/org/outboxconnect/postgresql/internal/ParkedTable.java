@@ -9,7 +9,10 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.Parked;
 
-/** The relay's access to the table of parked events, in which operators inspect the events and release them for a retry. */
+/**
+ * The relay's access to the table of parked events, in which operators inspect the events and
+ * release them for a retry.
+ */
 final class ParkedTable {
 
   private static final String NONE = "0";
@@ -71,7 +74,8 @@ final class ParkedTable {
         connection,
         save,
         parked.event().id(),
-        // Store a missing aggregate type or ID as the text "null". They can be missing only in an outbox without our constraints, and the event's own row still shows that they are null.
+        // Store a missing aggregate type or ID as the text "null". They can be missing only in an
+        // outbox without our constraints, and the event's own row still shows that they are null.
         String.valueOf(parked.event().aggregateType()),
         String.valueOf(parked.event().aggregateId()),
         reason,
@@ -88,7 +92,10 @@ final class ParkedTable {
   }
 
   /**
-   * Whether some of these blocked aggregates have no row left in the table of parked events, because an operator has resolved their events. If consecutive calls find the same aggregates, only the first returns true. They can find the same aggregates because the relay keeps blocking an aggregate while its event is in flight, even if the event's row is gone.
+   * Whether some of these blocked aggregates have no row left in the table of parked events,
+   * because an operator has resolved their events. If consecutive calls find the same aggregates,
+   * only the first returns true. They can find the same aggregates because the relay keeps blocking
+   * an aggregate while its event is in flight, even if the event's row is gone.
    */
   boolean hasNewlyResolved(Set<String> aggregates) throws SQLException {
     String before = lastResolved;

@@ -10,9 +10,9 @@ import java.net.SocketTimeoutException;
 import javax.net.SocketFactory;
 
 /**
- * Creates sockets that answer the driver's peek at once, and on which a thread can then wait.
- * A <i>peek</i> is the driver's check whether the server has sent anything. pgjdbc peeks with a read that times out after one millisecond, which would delay every
- * notification and every batch. See
+ * Creates sockets that answer the driver's peek at once, and on which a thread can then wait. A
+ * <i>peek</i> is the driver's check whether the server has sent anything. pgjdbc peeks with a read
+ * that times out after one millisecond, which would delay every notification and every batch. See
  * docs/development/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
  */
 public final class PeekingSocketFactory extends SocketFactory {
@@ -58,15 +58,21 @@ public final class PeekingSocketFactory extends SocketFactory {
   }
 
   /**
-   * Waits for bytes on the socket on which this thread's last peek found nothing. The bytes stay in the socket's buffer, for the driver to read.
+   * Waits for bytes on the socket on which this thread's last peek found nothing. The bytes stay in
+   * the socket's buffer, for the driver to read.
    *
    * @return whether bytes have arrived
    * @throws IOException if the connection has ended, which the driver's peek would not report
    */
   public static boolean awaitBytes(int maxMillis) throws IOException, InterruptedException {
     PeekingSocket socket = EMPTY.get();
-    if (socket == null || socket.isClosed()) { // A closed socket can be left over from an earlier task, because Connect reuses threads.
-      Thread.sleep(1); // There is no socket to wait on, because the driver has not peeked yet or uses another factory. Pause briefly, and let the caller try to read.
+    if (socket == null
+        || socket
+            .isClosed()) { // A closed socket can be left over from an earlier task, because Connect
+      // reuses threads.
+      Thread.sleep(
+          1); // There is no socket to wait on, because the driver has not peeked yet or uses
+      // another factory. Pause briefly, and let the caller try to read.
       return true;
     }
     return socket.awaitBytes(maxMillis);
@@ -86,7 +92,8 @@ public final class PeekingSocketFactory extends SocketFactory {
   }
 
   /**
-   * A buffering socket whose peek does not wait. This also works with TLS, because the TLS socket wraps this socket and delegates its timeouts and reads to it.
+   * A buffering socket whose peek does not wait. This also works with TLS, because the TLS socket
+   * wraps this socket and delegates its timeouts and reads to it.
    */
   private static final class PeekingSocket extends Socket {
     private final byte[] buffer = new byte[65_536];

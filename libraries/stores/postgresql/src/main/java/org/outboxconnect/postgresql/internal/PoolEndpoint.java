@@ -15,7 +15,8 @@ import org.postgresql.PGConnection;
 
 /**
  * Borrows connections from a data source whose login the relay cannot read. Closing such a
- * connection aborts it, so that the pool never lends it to the application with the relay's locks and settings.
+ * connection aborts it, so that the pool never lends it to the application with the relay's locks
+ * and settings.
  */
 final class PoolEndpoint implements Endpoint {
 

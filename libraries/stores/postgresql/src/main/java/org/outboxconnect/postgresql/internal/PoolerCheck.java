@@ -38,7 +38,8 @@ final class PoolerCheck {
 
   /**
    * Whether the connection goes through a pooler. Poolers and some proxies announce their own
-   * process ID instead of the backend's. If the announced ID differs from {@code pg_backend_pid()}, that therefore does not prove a pooler, and only leads to further checks.
+   * process ID instead of the backend's. If the announced ID differs from {@code pg_backend_pid()},
+   * that therefore does not prove a pooler, and only leads to further checks.
    */
   static boolean isPooled(Connection connection, Endpoint endpoint, StoreSettings settings)
       throws SQLException {
@@ -50,7 +51,9 @@ final class PoolerCheck {
         && number(connection, IDLE_TIMEOUT) != settings.sessionTimeout().toMillis()) {
       return true;
     }
-    // Query two connections in turn. A pooler either reuses the backend that was released last, so that the other connection gets this backend, or rotates its backends, so that this connection gets a different one.
+    // Query two connections in turn. A pooler either reuses the backend that was released last, so
+    // that the other connection gets this backend, or rotates its backends, so that this connection
+    // gets a different one.
     try (Connection other = endpoint.open()) {
       for (int round = 0; round < ROUNDS; round++) {
         if (number(connection, BACKEND) != backend || number(other, BACKEND) == backend) {

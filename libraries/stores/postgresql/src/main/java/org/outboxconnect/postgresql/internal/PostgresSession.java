@@ -23,12 +23,18 @@ import org.postgresql.PGConnection;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A polling relay's session with PostgreSQL. Its connection holds the advisory locks through which the relay owns its buckets, reads events, and marks them as published. The connection is always in autocommit mode. */
+/**
+ * A polling relay's session with PostgreSQL. Its connection holds the advisory locks through which
+ * the relay owns its buckets, reads events, and marks them as published. The connection is always
+ * in autocommit mode.
+ */
 public final class PostgresSession implements StoreSession {
 
   /**
-   * Marks events as published. It matches IDs as well as positions, because another event may have the same position after a TRUNCATE. {@code IS TRUE} keeps the planner from turning the subquery for the IDs into a join, whose plan could start by reading all unpublished rows. The setting {@code outbox.marking} lets the table skip its
-   * validation rules.
+   * Marks events as published. It matches IDs as well as positions, because another event may have
+   * the same position after a TRUNCATE. {@code IS TRUE} keeps the planner from turning the subquery
+   * for the IDs into a join, whose plan could start by reading all unpublished rows. The setting
+   * {@code outbox.marking} lets the table skip its validation rules.
    */
   private static final String MARK =
       """
@@ -39,7 +45,9 @@ public final class PostgresSession implements StoreSession {
 
   /**
    * Forces a synchronous commit without changing any data. A commit waits for the disk and for
-   * synchronous standbys only if its transaction wrote WAL. So this statement makes a write and rolls it back to a savepoint. That still counts as having written WAL, and logical decoding discards the write.
+   * synchronous standbys only if its transaction wrote WAL. So this statement makes a write and
+   * rolls it back to a savepoint. That still counts as having written WAL, and logical decoding
+   * discards the write.
    */
   private static final String FLUSH = "BEGIN; SAVEPOINT flush; %s; ROLLBACK TO flush; COMMIT";
 
@@ -58,7 +66,9 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * Each periodic table check normally restarts reading at the first position. While events are held back, only one in this many checks does so, because such a read has to scan all of the waiting events again.
+   * Each periodic table check normally restarts reading at the first position. While events are
+   * held back, only one in this many checks does so, because such a read has to scan all of the
+   * waiting events again.
    */
   private static final int CHECKS_PER_REWIND = 60;
 
@@ -100,7 +110,8 @@ public final class PostgresSession implements StoreSession {
    */
   private void keepAlive() throws SQLException {
     Queries.run(connection, "SELECT 1");
-    // Take the notifications, or the driver would collect them without limit while Connect does not poll the task, for example because the task is paused.
+    // Take the notifications, or the driver would collect them without limit while Connect does not
+    // poll the task, for example because the task is paused.
     if (connection.unwrap(PGConnection.class).getNotifications().length > 0) {
       notified.set(true);
     }
@@ -143,7 +154,9 @@ public final class PostgresSession implements StoreSession {
           if (System.nanoTime() - nextCheckNanos >= 0) {
             verify();
             if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
-              scan.rewind(); // Read from the first position again. That finds rows whose published_at was cleared, and rows that got a low position after an undetected setval on the sequence.
+              scan.rewind(); // Read from the first position again. That finds rows whose
+              // published_at was cleared, and rows that got a low position after an
+              // undetected setval on the sequence.
             }
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }
@@ -153,7 +166,9 @@ public final class PostgresSession implements StoreSession {
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
-          // Discard the batch and read again from the start if an operator has resolved parked events, for example by correcting their aggregate. The corrected events are free to be sent, but this read may have begun at a position after the first of them.
+          // Discard the batch and read again from the start if an operator has resolved parked
+          // events, for example by correcting their aggregate. The corrected events are free to be
+          // sent, but this read may have begun at a position after the first of them.
           if (batch.isPresent()
               && !batch.get().rows().isEmpty()
               && parked.hasNewlyResolved(query.waiting().keySet())) {
@@ -180,8 +195,9 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Whether the rows of the last read are durable. That this session still owns its buckets needs no separate proof, because the statement
-   * that follows a read shows that the session, and so its locks, still exist.
+   * Whether the rows of the last read are durable. That this session still owns its buckets needs
+   * no separate proof, because the statement that follows a read shows that the session, and so its
+   * locks, still exist.
    */
   @Override
   public boolean isConfirmed() {
@@ -189,7 +205,9 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Marks events as published. If {@code confirm} is true, this method always makes a synchronous commit, even if it marks no row. That commit also makes the events durable that writers have committed asynchronously.
+   * Marks events as published. If {@code confirm} is true, this method always makes a synchronous
+   * commit, even if it marks no row. That commit also makes the events durable that writers have
+   * committed asynchronously.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
@@ -226,7 +244,9 @@ public final class PostgresSession implements StoreSession {
         return statement.execute(FLUSH.formatted(write));
       } catch (SQLException e) {
         if (Problem.concernsTable(e)) {
-          statement.execute("ROLLBACK"); // End the failed transaction, because verify() runs next on this connection.
+          statement.execute(
+              "ROLLBACK"); // End the failed transaction, because verify() runs next on this
+          // connection.
         }
         throw e;
       }
@@ -277,7 +297,8 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public boolean awaitCommit(long maxMillis) throws StoreException {
-    // Wait for longer than PEEK_MILLIS. A timeout of 0 would wait forever, and with a timeout of exactly PEEK_MILLIS, the socket would not wait at all.
+    // Wait for longer than PEEK_MILLIS. A timeout of 0 would wait forever, and with a timeout of
+    // exactly PEEK_MILLIS, the socket would not wait at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, maxMillis);
     return notified.getAndSet(false)
         || call(() -> connection.unwrap(PGConnection.class).getNotifications(millis).length > 0);
@@ -309,7 +330,10 @@ public final class PostgresSession implements StoreSession {
     }
   }
 
-  /** Repeats the table checks that ran when the session was opened. A missing notification trigger only delays events, so it is logged instead of failing the session. */
+  /**
+   * Repeats the table checks that ran when the session was opened. A missing notification trigger
+   * only delays events, so it is logged instead of failing the session.
+   */
   private void verify() throws SQLException {
     for (Problem problem : TableCheck.problems(connection, store.settings)) {
       if (!problem.key().equals(Problem.NOTIFY)) {

@@ -33,7 +33,8 @@ public final class PostgresStore implements OutboxStore {
   /**
    * Creates the store without connecting.
    *
-   * @param carriesBytes whether the connector or the embedded relay can send binary payloads and tombstones
+   * @param carriesBytes whether the connector or the embedded relay can send binary payloads and
+   *     tombstones
    */
   public PostgresStore(
       Endpoint endpoint,
@@ -98,7 +99,10 @@ public final class PostgresStore implements OutboxStore {
     }
   }
 
-  /** Checks a connector whose settings omit {@code explicit.topics}, the list of topics that an event may name as its destination. Returns a problem if the outbox already accepts such topics. */
+  /**
+   * Checks a connector whose settings omit {@code explicit.topics}, the list of topics that an
+   * event may name as its destination. Returns a problem if the outbox already accepts such topics.
+   */
   public List<Problem> omittedTopics() {
     try (Connection connection = endpoint.open()) {
       Optional<OutboxTable> table = OutboxTable.find(connection, settings.table());
@@ -113,7 +117,9 @@ public final class PostgresStore implements OutboxStore {
   }
 
   /**
-   * Registers the relay in {@code outbox_registry} if possible, so that writers store events in a form that polling can read before Connect reports the task as running. A failure is ignored, because each session registers again when it opens.
+   * Registers the relay in {@code outbox_registry} if possible, so that writers store events in a
+   * form that polling can read before Connect reports the task as running. A failure is ignored,
+   * because each session registers again when it opens.
    */
   public void tryToRegister() {
     try (Connection connection = endpoint.open()) {

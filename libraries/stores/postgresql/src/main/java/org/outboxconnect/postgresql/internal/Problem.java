@@ -16,7 +16,10 @@ public record Problem(String key, String text) {
   static final String TABLE = "table";
   static final String NOTIFY = "notify.enabled";
 
-  /** The hint for a protocol violation. PgBouncer reports that error if a client passes session settings when it connects, because it cannot preserve them. */
+  /**
+   * The hint for a protocol violation. PgBouncer reports that error if a client passes session
+   * settings when it connects, because it cannot preserve them.
+   */
   private static final String POOLER =
       " [Hint: if that is a pooler, give the host and port of the server itself]";
 
@@ -48,8 +51,8 @@ public record Problem(String key, String text) {
   }
 
   /**
-   * Converts a failure into a {@link StoreException}. The driver's exception is not attached, because
-   * it may quote a row.
+   * Converts a failure into a {@link StoreException}. The driver's exception is not attached,
+   * because it may quote a row.
    */
   static StoreException failureOf(SQLException failure) {
     StoreException.Kind kind;

@@ -11,7 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Registers the polling relay for an outbox, so that its write functions leave rows in every mode.
- * If the schema has no registry, a connector only logs a warning and still relays the outbox, whereas an embedded relay refuses it.
+ * If the schema has no registry, a connector only logs a warning and still relays the outbox,
+ * whereas an embedded relay refuses it.
  */
 final class RelayRegistration {
 
@@ -73,7 +74,11 @@ final class RelayRegistration {
     }
   }
 
-  /** Returns the explicit topics that the write functions accept, which are the topics that an event may name as its destination. The list is empty if the schema lacks the function {@code outbox_explicit_topics}. */
+  /**
+   * Returns the explicit topics that the write functions accept, which are the topics that an event
+   * may name as its destination. The list is empty if the schema lacks the function {@code
+   * outbox_explicit_topics}.
+   */
   static List<String> explicitTopics(Connection connection, OutboxTable table) throws SQLException {
     List<String> topics = new ArrayList<>();
     for (String home : Jdbc.texts(connection, HOMES, "outbox_explicit_topics", table.oid())) {
@@ -89,7 +94,8 @@ final class RelayRegistration {
   /** Registers the relay, and returns the warnings. */
   static List<String> register(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {
-    // An embedded relay refuses an outbox that is served by a CDC relay. Setting a single property starts an embedded relay, and that must not be enough to take an outbox away from CDC.
+    // An embedded relay refuses an outbox that is served by a CDC relay. Setting a single property
+    // starts an embedded relay, and that must not be enough to take an outbox away from CDC.
     boolean isEmbedded = store.endpoint.instance() != null;
     List<String> homes = Jdbc.texts(connection, HOMES, "outbox_polling_register", table.oid());
     List<String> warnings = new ArrayList<>();

@@ -57,7 +57,8 @@ public final class Reports extends PendingErrors {
   /**
    * Creates a collector without connecting.
    *
-   * @param slot the slot of a CDC relay, which identifies its outboxes; null for the polling relay, which identifies its outbox with {@link #setOutbox}
+   * @param slot the slot of a CDC relay, which identifies its outboxes; null for the polling relay,
+   *     which identifies its outbox with {@link #setOutbox}
    */
   public Reports(Connections connections, @Nullable String slot) {
     this.connections = connections;
@@ -81,7 +82,8 @@ public final class Reports extends PendingErrors {
     try (Connection connection = connections.open()) {
       connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
       SESSION.apply(connection);
-      // The list is empty for an older schema that lacks outbox_relay_report. Nothing is reported then.
+      // The list is empty for an older schema that lacks outbox_relay_report. Nothing is reported
+      // then.
       List<String> homes = Jdbc.texts(connection, HOMES, outbox);
       connection.setAutoCommit(false);
       for (Map.Entry<String, Counts> entry : byTable.entrySet()) {

@@ -8,9 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Detects that the sequence of the outbox's {@code position} column was reset, so that positions are being reused. PostgreSQL gives a restarted sequence a new data file, so a restart is detected even after the sequence has passed its previous value. {@code setval} keeps the file, so a reset with it is detected only while the value is lower than before.
+ * Detects that the sequence of the outbox's {@code position} column was reset, so that positions
+ * are being reused. PostgreSQL gives a restarted sequence a new data file, so a restart is detected
+ * even after the sequence has passed its previous value. {@code setval} keeps the file, so a reset
+ * with it is detected only while the value is lower than before.
  *
- * <p>The query of this class runs after every read of the outbox anyway, so the same query also checks whether the WAL has been flushed.
+ * <p>The query of this class runs after every read of the outbox anyway, so the same query also
+ * checks whether the WAL has been flushed.
  */
 final class SequenceWatch {
 
@@ -58,7 +62,9 @@ final class SequenceWatch {
   }
 
   /**
-   * Whether the WAL was durable up to the LSN that was passed to the last call of {@link #wasReset}. The result is always false with a synchronous standby, because the standby may still lack WAL that the primary has flushed.
+   * Whether the WAL was durable up to the LSN that was passed to the last call of {@link
+   * #wasReset}. The result is always false with a synchronous standby, because the standby may
+   * still lack WAL that the primary has flushed.
    */
   boolean isFlushed() {
     return isFlushed;

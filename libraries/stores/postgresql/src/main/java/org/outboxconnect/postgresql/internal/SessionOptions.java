@@ -10,7 +10,10 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 /** The server and driver settings of a polling relay's connections. */
 public final class SessionOptions {
 
-  /** Disables the lock timeout, so that reading events and marking them as published wait for as long as a lock lasts. */
+  /**
+   * Disables the lock timeout, so that reading events and marking them as published wait for as
+   * long as a lock lasts.
+   */
   static final String LOCK_TIMEOUT = "0";
 
   private static final int CONNECT_SECONDS = 10;
@@ -19,7 +22,11 @@ public final class SessionOptions {
   private static final int SOCKET_SECONDS = 30;
 
   /**
-   * The settings of each of the relay's database sessions. With the TCP keepalives, the server notices within 25 seconds that the relay's host has vanished, and then frees that relay's locks. Each query is planned only once, because planning takes five times as long as reading a few events. The {@code enable_*} settings make the plans use the index on position, even if the statistics still describe a table that was empty a minute ago.
+   * The settings of each of the relay's database sessions. With the TCP keepalives, the server
+   * notices within 25 seconds that the relay's host has vanished, and then frees that relay's
+   * locks. Each query is planned only once, because planning takes five times as long as reading a
+   * few events. The {@code enable_*} settings make the plans use the index on position, even if the
+   * statistics still describe a table that was empty a minute ago.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE
@@ -49,7 +56,8 @@ public final class SessionOptions {
     properties.setProperty("loginTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(SOCKET_SECONDS));
     properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty("logServerErrorDetail", "false"); // An error's DETAIL may quote a row's data.
+    properties.setProperty(
+        "logServerErrorDetail", "false"); // An error's DETAIL may quote a row's data.
     if (listens) {
       properties.setProperty("socketFactory", PeekingSocketFactory.class.getName());
     }
@@ -62,7 +70,8 @@ public final class SessionOptions {
   }
 
   /**
-   * Applies the server's settings to an open connection, which must not go through a connection pooler. Fails if the server is a standby.
+   * Applies the server's settings to an open connection, which must not go through a connection
+   * pooler. Fails if the server is a standby.
    */
   static void apply(Connection connection, Duration sessionTimeout, String application)
       throws SQLException {
@@ -74,7 +83,10 @@ public final class SessionOptions {
   }
 
   /**
-   * Adds the session timeouts to the fixed settings. Keepalives do not detect a frozen relay, because the kernel of its host still answers them. These timeouts end the database session of such a relay, whether the server is waiting for the next statement or for the relay to read a result.
+   * Adds the session timeouts to the fixed settings. Keepalives do not detect a frozen relay,
+   * because the kernel of its host still answers them. These timeouts end the database session of
+   * such a relay, whether the server is waiting for the next statement or for the relay to read a
+   * result.
    */
   private static SessionSettings settings(Duration sessionTimeout) {
     String millis = Long.toString(sessionTimeout.toMillis());

@@ -12,7 +12,8 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * Checks that the database has everything that the polling relay needs. The check runs when the configuration is validated, at each start, and periodically.
+ * Checks that the database has everything that the polling relay needs. The check runs when the
+ * configuration is validated, at each start, and periodically.
  */
 final class TableCheck {
 

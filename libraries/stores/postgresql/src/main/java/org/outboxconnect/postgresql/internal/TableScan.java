@@ -21,14 +21,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the next outbox rows in the buckets that a polling relay owns.
  *
- * <p>Suppose that event A was committed before event B of the same aggregate was inserted. A then has the smaller position, and every query that sees B also sees A. To keep that order, each query covers every position at which there can be a row that the relay does not know yet, and reads the rows in the order of their positions. Events that have to wait, for example behind a parked event, stay unchanged in the table. Later queries avoid them by beginning at a position above them.
+ * <p>Suppose that event A was committed before event B of the same aggregate was inserted. A then
+ * has the smaller position, and every query that sees B also sees A. To keep that order, each query
+ * covers every position at which there can be a row that the relay does not know yet, and reads the
+ * rows in the order of their positions. Events that have to wait, for example behind a parked
+ * event, stay unchanged in the table. Later queries avoid them by beginning at a position above
+ * them.
  */
 final class TableScan {
 
   private static final Logger LOG = LoggerFactory.getLogger(TableScan.class);
 
   /**
-   * The minimum time between two updates of the {@link Horizon}, which is the position up to which no further row can appear. An update reads pg_locks, which is too expensive to do for every query during a backlog.
+   * The minimum time between two updates of the {@link Horizon}, which is the position up to which
+   * no further row can appear. An update reads pg_locks, which is too expensive to do for every
+   * query during a backlog.
    */
   private static final long HORIZON_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -38,7 +45,11 @@ final class TableScan {
   private final OutboxReader reader;
   private long nextHorizonNanos = System.nanoTime();
 
-  /** The events that were skipped because their Kafka partitions are unavailable, and whose positions are still above {@link #settled}. Queries must exclude them one by one, because SQL cannot tell an event's partition. */
+  /**
+   * The events that were skipped because their Kafka partitions are unavailable, and whose
+   * positions are still above {@link #settled}. Queries must exclude them one by one, because SQL
+   * cannot tell an event's partition.
+   */
   private final List<Event> skipped = new ArrayList<>();
 
   /** The position up to which all rows have been read, and no further row can appear. */
@@ -60,7 +71,8 @@ final class TableScan {
 
   /** Reads the next batch. Returns empty if the sequence was reset. */
   Optional<Batch> read(Query query) throws SQLException {
-    // Advance the horizon if there are rows above the settled position. Events that are held back count as such rows too, although no query has returned them.
+    // Advance the horizon if there are rows above the settled position. Events that are held back
+    // count as such rows too, although no query has returned them.
     if ((settled < lastRead || settled == Long.MIN_VALUE || excludesEvents(query))
         && System.nanoTime() - nextHorizonNanos >= 0) {
       horizon.advance();
@@ -69,7 +81,8 @@ final class TableScan {
     List<EventRow> retries = reader.read(query.retries());
     OutboxReader.Rows found =
         query.limit() == 0 ? new OutboxReader.Rows(List.of(), true) : readNewRows(query);
-    // Check for a reset of the sequence after the queries. An earlier check would overlook a reset just before them, which makes them miss the new rows with low positions.
+    // Check for a reset of the sequence after the queries. An earlier check would overlook a reset
+    // just before them, which makes them miss the new rows with low positions.
     if (sequence.wasReset(reader.walEnd())) {
       LOG.info("The sequence of {} was reset; reading from the start", table.name());
       horizon.reset();
@@ -117,7 +130,9 @@ final class TableScan {
   }
 
   /**
-   * Rewinds, and also resets the position that {@link #hasReached} compares with, so that a parked event is not retried ahead of earlier rows. Call it when rows that earlier queries excluded may be sent.
+   * Rewinds, and also resets the position that {@link #hasReached} compares with, so that a parked
+   * event is not retried ahead of earlier rows. Call it when rows that earlier queries excluded may
+   * be sent.
    */
   void rescan() {
     rewind();

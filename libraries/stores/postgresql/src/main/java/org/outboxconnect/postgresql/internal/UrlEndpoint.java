@@ -37,7 +37,8 @@ final class UrlEndpoint implements Endpoint {
     this.logins = logins;
     this.instance = instance;
     Login login = logins.get();
-    // Reject a URL that is malformed or has credentials before the host. The driver would log such a URL, and repeat it in its error message.
+    // Reject a URL that is malformed or has credentials before the host. The driver would log such
+    // a URL, and repeat it in its error message.
     if (login.url().matches("(?s)[^?]*@.*") || Driver.parseURL(login.url(), null) == null) {
       throw new IllegalArgumentException(
           "The relay's database URL is invalid. [Hint: use jdbc:postgresql://host:5432/database, and pass the user and password separately]");

@@ -22,10 +22,16 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 /** Reads the content of the events that a {@link Scan} has chosen, up to the size of a batch. */
 final class EventReader {
 
-  /** An event's size and its row. The row is null if the event was larger than the size up to which the query loaded content, which at first is an equal share of the batch's size limit. */
+  /**
+   * An event's size and its row. The row is null if the event was larger than the size up to which
+   * the query loaded content, which at first is an equal share of the batch's size limit.
+   */
   private record Measured(long bytes, @Nullable EventRow row) {}
 
-  /** The rows of the first {@code covered} of the requested events. An event that has been published or deleted in the meantime has no row. */
+  /**
+   * The rows of the first {@code covered} of the requested events. An event that has been published
+   * or deleted in the meantime has no row.
+   */
   private record Content(List<EventRow> rows, int covered) {}
 
   private final EventColumns columns;
@@ -34,7 +40,9 @@ final class EventReader {
   private long cursor = Scan.START;
 
   /**
-   * The maximum number of events in the next read. It doubles after each read whose events all fit into the batch. This limit keeps the database from measuring many payloads that then do not fit.
+   * The maximum number of events in the next read. It doubles after each read whose events all fit
+   * into the batch. This limit keeps the database from measuring many payloads that then do not
+   * fit.
    */
   private int limit = 100;
 
@@ -44,7 +52,11 @@ final class EventReader {
     this.scan = new TableScan(columns);
   }
 
-  /** Uses a {@link LaneScan} if the outbox has lanes, and a {@link TableScan} if it does not. Lanes are the values of an indexed column that groups the unpublished events by bucket, and by whether they are held. A schema upgrade can add that column while the relay runs. */
+  /**
+   * Uses a {@link LaneScan} if the outbox has lanes, and a {@link TableScan} if it does not. Lanes
+   * are the values of an indexed column that groups the unpublished events by bucket, and by
+   * whether they are held. A schema upgrade can add that column while the relay runs.
+   */
   void useLanes(boolean exist) {
     if (exist != hasLanes()) {
       scan = exist ? new LaneScan(columns.outbox(), columns) : new TableScan(columns);
@@ -85,7 +97,9 @@ final class EventReader {
   }
 
   /**
-   * Loads the content of as many events as fit into a batch. The first query measures all events, and loads those that are no larger than an equal share of the batch. A second query loads the larger events that still fit.
+   * Loads the content of as many events as fit into a batch. The first query measures all events,
+   * and loads those that are no larger than an equal share of the batch. A second query loads the
+   * larger events that still fit.
    */
   private Content content(Sql sql, List<Event> events) throws SQLException {
     long share =
@@ -115,7 +129,8 @@ final class EventReader {
   }
 
   /**
-   * Measures events, and loads those of up to {@code maxBytes}. Rows are matched by ID, because another event may have reused an event's position since the scan.
+   * Measures events, and loads those of up to {@code maxBytes}. Rows are matched by ID, because
+   * another event may have reused an event's position since the scan.
    */
   private Map<String, Measured> load(Sql sql, List<Event> events, long maxBytes)
       throws SQLException {

@@ -10,7 +10,9 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Finds long runs of consecutive positions whose events the relay has already read and is still sending, so that a query can skip them. During a backlog, a read that skips these ranges examines only a quarter as many rows.
+ * Finds long runs of consecutive positions whose events the relay has already read and is still
+ * sending, so that a query can skip them. During a backlog, a read that skips these ranges examines
+ * only a quarter as many rows.
  */
 final class KnownRanges {
 

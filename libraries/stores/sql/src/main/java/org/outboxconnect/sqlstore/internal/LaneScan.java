@@ -15,7 +15,15 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Chooses the next events in an outbox that has {@link Lanes}. A lane is a value of the indexed column {@code lane}. Each bucket has two lanes: one for its <i>held</i> events, which have to wait, and one for its other unpublished events. <p>The cursor is the position up to which earlier scans have read. The first statement reads a window of positions above the cursor, including held events. A second statement then reads the events at or below the cursor that are not held, which finds late commits and replays. Because it runs later, the second statement sees every earlier event of an aggregate that the first statement has not read.
+ * Chooses the next events in an outbox that has {@link Lanes}. A lane is a value of the indexed
+ * column {@code lane}. Each bucket has two lanes: one for its <i>held</i> events, which have to
+ * wait, and one for its other unpublished events.
+ *
+ * <p>The cursor is the position up to which earlier scans have read. The first statement reads a
+ * window of positions above the cursor, including held events. A second statement then reads the
+ * events at or below the cursor that are not held, which finds late commits and replays. Because it
+ * runs later, the second statement sees every earlier event of an aggregate that the first
+ * statement has not read.
  */
 final class LaneScan implements Scan {
 
@@ -31,7 +39,10 @@ final class LaneScan implements Scan {
   private final Lanes lanes;
   private final EventColumns columns;
 
-  /** The estimated number of positions for each unpublished event in this relay's buckets. The width of the window is this number times the number of wanted events. */
+  /**
+   * The estimated number of positions for each unpublished event in this relay's buckets. The width
+   * of the window is this number times the number of wanted events.
+   */
   private double spread = 1;
 
   LaneScan(Table outbox, EventColumns columns) {
@@ -47,7 +58,8 @@ final class LaneScan implements Scan {
     long to = from + (long) Math.min((double) (top - from), wanted * spread);
     List<Key> window = to == from ? List.of() : window(sql, query, from, to, 2 * wanted);
     if (window.size() == 2 * wanted) {
-      // The row limit has cut off the window, so the earlier events of some aggregates may be missing from it. Return nothing, and use a narrower window for the next read.
+      // The row limit has cut off the window, so the earlier events of some aggregates may be
+      // missing from it. Return nothing, and use a narrower window for the next read.
       spread = Math.max(1, spread / MAX_STEP);
       return new Found(List.of(), List.of(), from, false);
     } else if (to < top) {
@@ -62,7 +74,10 @@ final class LaneScan implements Scan {
       isCut = late.size() == limit;
     }
     if (isCut && query.buckets().size() == StoreSession.BUCKETS) {
-      // The limit has cut off a result that was sorted by lane, so the events of the first lanes would be sent ahead of the others. Repeat the query sorted by position. This is needed only once, because the cursor moves back to the end of that result, and the following windows read the rest.
+      // The limit has cut off a result that was sorted by lane, so the events of the first lanes
+      // would be sent ahead of the others. Repeat the query sorted by position. This is needed only
+      // once, because the cursor moves back to the end of that result, and the following windows
+      // read the rest.
       late = late(sql, query, from, " ORDER BY position", limit);
       long end = late.size() < limit ? from : late.get(limit - 1).event.position();
       return choose(late, query, wanted, START, end, false);
@@ -111,7 +126,10 @@ final class LaneScan implements Scan {
   }
 
   /**
-   * Reads the keys in a window of positions. A relay that owns all buckets reads a single range of positions instead of one range in each of the 128 lanes. If most positions in that range belong to unpublished events, it reads the range directly from the table instead of through the index of unpublished rows.
+   * Reads the keys in a window of positions. A relay that owns all buckets reads a single range of
+   * positions instead of one range in each of the 128 lanes. If most positions in that range belong
+   * to unpublished events, it reads the range directly from the table instead of through the index
+   * of unpublished rows.
    */
   private List<Key> window(Sql sql, Query query, long from, long to, int limit)
       throws SQLException {

@@ -18,10 +18,13 @@ import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Manages the lease through which a polling relay owns buckets. The lease belongs to one {@link SqlSession}, called the session below. It consists of the session's row in {@code <outbox>_relay}, and the rows of {@code <outbox>_bucket} that name the session.
+ * Manages the lease through which a polling relay owns buckets. The lease belongs to one {@link
+ * SqlSession}, called the session below. It consists of the session's row in {@code
+ * <outbox>_relay}, and the rows of {@code <outbox>_bucket} that name the session.
  *
- * <p>The session owns its buckets for as long as its row exists. Other relays delete the row once it has expired by the database's clock, and only then take the buckets. Each statement commits at once,
- * so a frozen relay holds no lock.
+ * <p>The session owns its buckets for as long as its row exists. Other relays delete the row once
+ * it has expired by the database's clock, and only then take the buckets. Each statement commits at
+ * once, so a frozen relay holds no lock.
  */
 final class Lease {
 
@@ -136,7 +139,8 @@ final class Lease {
       sql.update("DELETE FROM %s WHERE session_id = ? AND %s".formatted(relays, expired), other);
     }
     String chosen = "bucket IN (%s)".formatted(Sql.numbers(wanted));
-    // The update matches only rows that still name the former owner. If two relays try to take the same bucket, only one of them therefore succeeds.
+    // The update matches only rows that still name the former owner. If two relays try to take the
+    // same bucket, only one of them therefore succeeds.
     for (String former :
         sql.query(
             "SELECT DISTINCT session_id FROM %s WHERE %s AND session_id NOT IN (SELECT session_id FROM %s)"

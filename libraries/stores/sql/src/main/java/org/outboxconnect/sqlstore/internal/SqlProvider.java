@@ -14,7 +14,8 @@ import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Creates an {@link SqlStore} for {@code mysql:}, {@code mariadb:} and JDBC URLs, and for data sources whose database has an {@code SqlDialect}.
+ * Creates an {@link SqlStore} for {@code mysql:}, {@code mariadb:} and JDBC URLs, and for data
+ * sources whose database has an {@code SqlDialect}.
  */
 public final class SqlProvider implements StoreProvider {
 

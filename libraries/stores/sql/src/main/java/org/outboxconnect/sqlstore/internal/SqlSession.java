@@ -24,7 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A polling relay's access to an SQL outbox for the lifetime of one {@link Lease}, through which the relay owns its buckets. The session runs the relay's statements while the lease lasts. It is not a database session, and keeps no connection of its own.
+ * A polling relay's access to an SQL outbox for the lifetime of one {@link Lease}, through which
+ * the relay owns its buckets. The session runs the relay's statements while the lease lasts. It is
+ * not a database session, and keeps no connection of its own.
  */
 final class SqlSession implements StoreSession {
 
@@ -50,7 +52,10 @@ final class SqlSession implements StoreSession {
     this.parked = new ParkedRows(store.table, columns, lease);
     reader.useLanes(hasLanes);
     endAbandoned();
-    store.abandoned.add(lease.id); // List the lease as abandoned until begin() returns, so that the next session can end it. The insert in begin() may succeed although its reply is lost.
+    store.abandoned.add(
+        lease
+            .id); // List the lease as abandoned until begin() returns, so that the next session can
+    // end it. The insert in begin() may succeed although its reply is lost.
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
     renewal =
@@ -142,7 +147,10 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Marks events as published. With {@code confirm}, the session must also prove that it still owns its buckets, and that everything it has read is durable. Checking the lease is enough for that, because these databases make a commit visible only once it is as durable as their settings require.
+   * Marks events as published. With {@code confirm}, the session must also prove that it still owns
+   * its buckets, and that everything it has read is durable. Checking the lease is enough for that,
+   * because these databases make a commit visible only once it is as durable as their settings
+   * require.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
@@ -188,7 +196,8 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Returns an object that marks events as published by updating the two halves of a batch in parallel. It does so because marking takes the database longer than all the relay's other work.
+   * Returns an object that marks events as published by updating the two halves of a batch in
+   * parallel. It does so because marking takes the database longer than all the relay's other work.
    */
   @Override
   public Optional<Marks> openMarks() {
@@ -206,7 +215,8 @@ final class SqlSession implements StoreSession {
             try {
               return first.get() + second;
             } catch (ExecutionException e) {
-              return second; // Return the incomplete count. The relay then marks the events again through the session, which reports the failure if it persists.
+              return second; // Return the incomplete count. The relay then marks the events again
+              // through the session, which reports the failure if it persists.
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
               return second;
@@ -248,7 +258,8 @@ final class SqlSession implements StoreSession {
   }
 
   /**
-   * Ends the lease. If the last database call failed, the next session ends the lease instead, so that closing does not wait for the database again.
+   * Ends the lease. If the last database call failed, the next session ends the lease instead, so
+   * that closing does not wait for the database again.
    */
   @Override
   public void close() {

@@ -26,7 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the polling relay access to an outbox table in an SQL database. The relay works through a session ({@link SqlSession}), which owns buckets through the rows of a {@link Lease}, and marks events as published by setting {@code published_at}.
+ * Gives the polling relay access to an outbox table in an SQL database. The relay works through a
+ * session ({@link SqlSession}), which owns buckets through the rows of a {@link Lease}, and marks
+ * events as published by setting {@code published_at}.
  */
 final class SqlStore implements OutboxStore {
 
@@ -40,7 +42,9 @@ final class SqlStore implements OutboxStore {
   final StoreSettings settings;
 
   /**
-   * The IDs of this relay's earlier sessions that could not end their leases, and so still own buckets. The next session ends those leases, so that it does not have to wait for them to expire.
+   * The IDs of this relay's earlier sessions that could not end their leases, and so still own
+   * buckets. The next session ends those leases, so that it does not have to wait for them to
+   * expire.
    */
   final Set<String> abandoned = ConcurrentHashMap.newKeySet();
 
@@ -62,14 +66,22 @@ final class SqlStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     boolean hasLanes = check();
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
-    if (rejected.isPresent()) { // The database has rejected a trial run of the relay's statements. Report that as a transient failure, which does not keep an application with an embedded relay from starting, because the application can still write events.
-      database.close(); // Make the next attempt reconnect. If an operator corrects a global server setting, the change applies only to new connections.
+    if (rejected
+        .isPresent()) { // The database has rejected a trial run of the relay's statements. Report
+      // that as a transient failure, which does not keep an application with an
+      // embedded relay from starting, because the application can still write
+      // events.
+      database.close(); // Make the next attempt reconnect. If an operator corrects a global server
+      // setting, the change applies only to new connections.
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
     }
     return new SqlSession(this, hasLanes);
   }
 
-  /** Throws if the outbox is unusable. Returns whether the outbox has {@link Lanes}, which are the columns and the index that let a relay read only its own buckets and skip held events. */
+  /**
+   * Throws if the outbox is unusable. Returns whether the outbox has {@link Lanes}, which are the
+   * columns and the index that let a relay read only its own buckets and skip held events.
+   */
   boolean check() throws StoreException {
     Installation installation = new Installation(table, false);
     if (!call(sql -> sql.read(installation::isUsable))) {
@@ -87,7 +99,8 @@ final class SqlStore implements OutboxStore {
 
   /**
    * Checks the installation on a writable server. After a switchover, a pool can have many
-   * connections to the former primary. Each failed attempt discards one of those connections, so this method tries several times.
+   * connections to the former primary. Each failed attempt discards one of those connections, so
+   * this method tries several times.
    */
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {
@@ -130,8 +143,8 @@ final class SqlStore implements OutboxStore {
   }
 
   /**
-   * Converts an SQL failure into the exception that the polling relay handles. An unknown error counts as transient, because a
-   * retry cannot lose an event.
+   * Converts an SQL failure into the exception that the polling relay handles. An unknown error
+   * counts as transient, because a retry cannot lose an event.
    */
   static StoreException failureOf(SQLException error) {
     SqlFailure failure = SqlFailure.of(error);

@@ -9,7 +9,10 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.StoreSession.Query;
 import org.outboxconnect.sql.internal.Sql;
 
-/** Chooses the next events in an outbox that lacks the indexed column {@code lane}, which {@link LaneScan} needs. Each read pages through the unpublished rows, starting with the oldest. */
+/**
+ * Chooses the next events in an outbox that lacks the indexed column {@code lane}, which {@link
+ * LaneScan} needs. Each read pages through the unpublished rows, starting with the oldest.
+ */
 record TableScan(EventColumns columns) implements Scan {
 
   private static final int PAGE = 10_000;
@@ -17,7 +20,11 @@ record TableScan(EventColumns columns) implements Scan {
   private record Pass(List<Event> events, int pages) {}
 
   /**
-   * Finds the next events, in two passes if they span several pages. If a transaction commits between the queries for two pages, the first pass misses those of its events that belong on the pages already read, and sees only its later events. A second pass sees the earlier events too. The method therefore returns only the leading events on which both passes agree, because no event is missing among them.
+   * Finds the next events, in two passes if they span several pages. If a transaction commits
+   * between the queries for two pages, the first pass misses those of its events that belong on the
+   * pages already read, and sees only its later events. A second pass sees the earlier events too.
+   * The method therefore returns only the leading events on which both passes agree, because no
+   * event is missing among them.
    */
   @Override
   public Found next(Sql sql, Query query, int wanted, long cursor) throws SQLException {

@@ -1,4 +1,7 @@
-/** The polling relay's access to an outbox in the databases that have an {@code SqlDialect}: MySQL, MariaDB, H2 and SQLite. */
+/**
+ * The polling relay's access to an outbox in the databases that have an {@code SqlDialect}: MySQL,
+ * MariaDB, H2 and SQLite.
+ */
 @NullMarked
 package org.outboxconnect.sqlstore.internal;
 

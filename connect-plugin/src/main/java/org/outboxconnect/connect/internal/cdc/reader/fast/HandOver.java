@@ -12,7 +12,10 @@ import org.apache.kafka.connect.source.SourceRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the queue between Debezium's streaming thread and Connect's task. It collects the records in one batch, which the task takes whole. The batch is <i>due</i>, that is, ready to be taken, when the replication socket has no more data, when the batch is full, or when the task has waited a few milliseconds for either. Thread-safe.
+ * Replaces the queue between Debezium's streaming thread and Connect's task. It collects the
+ * records in one batch, which the task takes whole. The batch is <i>due</i>, that is, ready to be
+ * taken, when the replication socket has no more data, when the batch is full, or when the task has
+ * waited a few milliseconds for either. Thread-safe.
  */
 final class HandOver implements QueueProvider<DataChangeEvent> {
 
@@ -83,7 +86,8 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /** Waits up to the given time while the batch is full, and returns whether it then has room. */
-  @SuppressWarnings("WaitNotInLoop") // No loop is needed, because the caller calls this method again.
+  @SuppressWarnings(
+      "WaitNotInLoop") // No loop is needed, because the caller calls this method again.
   boolean awaitRoom(int maxMillis) throws InterruptedException {
     if (full) {
       synchronized (this) {
@@ -115,7 +119,9 @@ final class HandOver implements QueueProvider<DataChangeEvent> {
   }
 
   /**
-   * Removes the first record. The task normally uses {@link #take} instead. Debezium's own poll calls this method only after its streaming thread has failed, until it has reported that failure.
+   * Removes the first record. The task normally uses {@link #take} instead. Debezium's own poll
+   * calls this method only after its streaming thread has failed, until it has reported that
+   * failure.
    */
   @Override
   public synchronized @Nullable DataChangeEvent poll() {

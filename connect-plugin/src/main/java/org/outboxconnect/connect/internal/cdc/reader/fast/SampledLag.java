@@ -11,14 +11,18 @@ import org.apache.kafka.connect.data.SchemaBuilder;
 import org.apache.kafka.connect.data.Struct;
 
 /**
- * Makes Debezium update its lag metric only for a sample of the events. Debezium wakes a metrics thread for every event that has a time, and takes that time from the field {@code source.ts_usec} if the field exists. This class adds that field, and fills it in for only one event per 100 ms. For all other events the field is null, so the metrics thread is not woken.
+ * Makes Debezium update its lag metric only for a sample of the events. Debezium wakes a metrics
+ * thread for every event that has a time, and takes that time from the field {@code source.ts_usec}
+ * if the field exists. This class adds that field, and fills it in for only one event per 100 ms.
+ * For all other events the field is null, so the metrics thread is not woken.
  */
 public final class SampledLag extends PostgresSourceInfoStructMaker {
 
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The schemas that all instances share. Debezium creates several instances of this class. Connect would compare their schemas field by field unless they are the same object.
+   * The schemas that all instances share. Debezium creates several instances of this class. Connect
+   * would compare their schemas field by field unless they are the same object.
    */
   private static final Map<Schema, Schema> SCHEMAS = new ConcurrentHashMap<>();
 

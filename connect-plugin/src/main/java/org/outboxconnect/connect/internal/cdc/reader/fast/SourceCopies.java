@@ -15,14 +15,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the struct {@code source}, the metadata of a Debezium change event, by copying that of the previous change if only their LSNs differ, as is usual within a transaction. Building and validating a new {@code source} struct for every change takes a fifth of the time of Debezium's thread.
+ * Creates the struct {@code source}, the metadata of a Debezium change event, by copying that of
+ * the previous change if only their LSNs differ, as is usual within a transaction. Building and
+ * validating a new {@code source} struct for every change takes a fifth of the time of Debezium's
+ * thread.
  */
 final class SourceCopies {
 
   private static final Logger LOG = LoggerFactory.getLogger(SourceCopies.class);
   private static final @Nullable Access ACCESS = access();
 
-  /** Handles for the private fields of {@link SourceInfo}, and for the private field {@code values} of {@link Struct}. */
+  /**
+   * Handles for the private fields of {@link SourceInfo}, and for the private field {@code values}
+   * of {@link Struct}.
+   */
   private record Access(
       VarHandle schema,
       VarHandle table,
@@ -79,9 +85,15 @@ final class SourceCopies {
     };
     if (!Arrays.equals(current, inputs)) {
       Struct source = original.apply(position);
-      String sequence = source.getString(SourceInfo.SEQUENCE_KEY); // The text has the form ["LSN of the last commit","LSN of this change"].
+      String sequence =
+          source.getString(
+              SourceInfo
+                  .SEQUENCE_KEY); // The text has the form ["LSN of the last commit","LSN of this
+      // change"].
       sequenceStart = sequence.substring(0, sequence.indexOf(',') + 2);
-      values = ((Object[]) ACCESS.values.get(source)).clone(); // Keep a copy of the values, because an SMT may change the returned struct.
+      values =
+          ((Object[]) ACCESS.values.get(source))
+              .clone(); // Keep a copy of the values, because an SMT may change the returned struct.
       inputs = current;
       return source;
     }

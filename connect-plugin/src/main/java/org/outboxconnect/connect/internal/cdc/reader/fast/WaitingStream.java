@@ -7,7 +7,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.outboxconnect.connect.internal.cdc.reader.SocketPace;
 
-/** Wraps Debezium's replication stream. When no message is available, it waits until bytes arrive on the socket, whereas Debezium would sleep for a fixed interval. */
+/**
+ * Wraps Debezium's replication stream. When no message is available, it waits until bytes arrive on
+ * the socket, whereas Debezium would sleep for a fixed interval.
+ */
 @SuppressWarnings("try") // the close method of Debezium's interface declares Exception
 final class WaitingStream implements ReplicationStream {
 
@@ -38,7 +41,8 @@ final class WaitingStream implements ReplicationStream {
       return true;
     }
     handOver.release();
-    // Use one deadline for the whole loop. The server's keep-alive messages also end a wait, so with a new deadline per iteration the loop might never end.
+    // Use one deadline for the whole loop. The server's keep-alive messages also end a wait, so
+    // with a new deadline per iteration the loop might never end.
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(idleMillis);
     while (SocketPace.awaitBytes(deadline)) {
       if (next(processor)) {

@@ -17,7 +17,10 @@ import java.sql.SQLException;
 import java.util.List;
 import org.apache.kafka.connect.source.SourceRecord;
 
-/** A variant of Debezium's task that wakes up as soon as changes arrive, instead of sleeping for fixed intervals. */
+/**
+ * A variant of Debezium's task that wakes up as soon as changes arrive, instead of sleeping for
+ * fixed intervals.
+ */
 public final class WakingTask extends PostgresConnectorTask {
 
   private final HandOver handOver;
@@ -36,7 +39,9 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Registers the {@link HandOver} as Debezium's queue. It registers the queue here instead of in a file in {@code META-INF/services}, because every Debezium connector in the plugin folder would load such a file.
+   * Registers the {@link HandOver} as Debezium's queue. It registers the queue here instead of in a
+   * file in {@code META-INF/services}, because every Debezium connector in the plugin folder would
+   * load such a file.
    */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
@@ -74,7 +79,11 @@ public final class WakingTask extends PostgresConnectorTask {
   @Override
   public List<SourceRecord> doPoll() throws InterruptedException {
     boolean hasFailed = getErrorHandler().map(ErrorHandler::getProducerThrowable).isPresent();
-    return hasFailed ? super.doPoll() : handOver.take(idleMillis); // After a failure, Debezium's own doPoll is called, because it throws that failure.
+    return hasFailed
+        ? super.doPoll()
+        : handOver.take(
+            idleMillis); // After a failure, Debezium's own doPoll is called, because it throws that
+    // failure.
   }
 
   /**

@@ -22,7 +22,10 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** Reads the dead-letter topic without a consumer group, up to the end offsets that it had when the reading began. */
+/**
+ * Reads the dead-letter topic without a consumer group, up to the end offsets that it had when the
+ * reading began.
+ */
 public final class DeadLetterReader {
 
   private static final Duration POLL = Duration.ofMillis(200);
@@ -31,7 +34,10 @@ public final class DeadLetterReader {
 
   private DeadLetterReader() {}
 
-  /** Calls the action for each of this consumer's dead letters. Each record is given the topic, partition and offset that it had before it was dead-lettered. */
+  /**
+   * Calls the action for each of this consumer's dead letters. Each record is given the topic,
+   * partition and offset that it had before it was dead-lettered.
+   */
   public static void read(Settings settings, Consumer<Received> action) {
     try (KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
@@ -64,7 +70,9 @@ public final class DeadLetterReader {
     while (ends.entrySet().stream()
         .anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
       ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-      if (records.isEmpty()) { // Lower the end offsets if the topic has been recreated meanwhile, because the reader would never reach the old ones.
+      if (records
+          .isEmpty()) { // Lower the end offsets if the topic has been recreated meanwhile, because
+        // the reader would never reach the old ones.
         consumer.endOffsets(partitions).forEach((each, end) -> ends.merge(each, end, Math::min));
       }
       for (ConsumerRecord<byte[], byte[]> record : records) {

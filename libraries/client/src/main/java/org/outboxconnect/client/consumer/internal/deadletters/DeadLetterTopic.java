@@ -31,12 +31,17 @@ import org.outboxconnect.client.internal.RecordIds;
 /** Writes dead letters, connecting on first use. Not thread-safe. */
 public final class DeadLetterTopic implements AutoCloseable {
 
-  /** The prefix of the headers that this class adds to a dead letter. If the record already has headers with this prefix, they are removed. */
+  /**
+   * The prefix of the headers that this class adds to a dead letter. If the record already has
+   * headers with this prefix, they are removed.
+   */
   static final String PREFIX = "inbox.dead.";
 
   private static final Logger LOG = System.getLogger(DeadLetterTopic.class.getName());
 
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5); // A short timeout is enough, because send waits for the brokers' acknowledgements.
+  private static final Duration CLOSE_TIMEOUT =
+      Duration.ofSeconds(
+          5); // A short timeout is enough, because send waits for the brokers' acknowledgements.
 
   private final Settings settings;
   private @Nullable Producer<byte[], byte[]> producer;
@@ -110,7 +115,9 @@ public final class DeadLetterTopic implements AutoCloseable {
     add(headers, "topic", raw.topic());
     add(headers, "partition", Integer.toString(raw.partition()));
     add(headers, "offset", Long.toString(raw.offset()));
-    if (RecordIds.eventId(raw.headers()) == null) { // A record without an event ID can be identified by its position and timestamp, so keep the original timestamp.
+    if (RecordIds.eventId(raw.headers())
+        == null) { // A record without an event ID can be identified by its position and timestamp,
+      // so keep the original timestamp.
       add(headers, "timestamp", Long.toString(raw.timestamp()));
     }
     add(headers, "attempts", Integer.toString(letter.attempts()));

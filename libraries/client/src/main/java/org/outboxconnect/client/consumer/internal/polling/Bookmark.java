@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * the metadata when an operator resets an offset.
  *
  * @param topic the topic that the offset belongs to; null until the brokers have reported it
- * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably reached, or 0. If the column is later found to be lower, the database has lost transactions
+ * @param checkpoint an offset that the column {@code inbox_progress.finished_to} has durably
+ *     reached, or 0. If the column is later found to be lower, the database has lost transactions
  */
 record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
 
@@ -45,7 +46,9 @@ record Bookmark(@Nullable TopicIdentity topic, long checkpoint) {
   }
 
   /**
-   * Whether the topic was recreated after this bookmark was written. A topic in another cluster does not count as recreated. It is taken to be a mirror of the original topic, to which the group's offsets have been translated.
+   * Whether the topic was recreated after this bookmark was written. A topic in another cluster
+   * does not count as recreated. It is taken to be a mirror of the original topic, to which the
+   * group's offsets have been translated.
    */
   boolean predates(TopicIdentity current) {
     return topic != null

@@ -34,7 +34,8 @@ public final class ConsumerRun {
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
 
-  // How many times to look for the dead-letter topic before it counts as missing. One look is not enough, because a broker may learn of a new topic only after its creation has been confirmed.
+  // How many times to look for the dead-letter topic before it counts as missing. One look is not
+  // enough, because a broker may learn of a new topic only after its creation has been confirmed.
   private static final int NEW_TOPIC_CHECKS = 20;
   private static final Duration NEW_TOPIC_INTERVAL = Duration.ofMillis(250);
   private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
@@ -109,13 +110,17 @@ public final class ConsumerRun {
       try {
         loop.shutDown();
       } catch (RuntimeException e) {
-        if (!e.equals(failure)) { // Kafka can throw the same exception object again, and addSuppressed rejects the exception itself.
+        if (!e.equals(
+            failure)) { // Kafka can throw the same exception object again, and addSuppressed
+          // rejects the exception itself.
           failure.addSuppressed(e);
         }
       }
       throw failure;
     }
-    interrupted |= Thread.interrupted(); // Clear the interrupt flag, so that it does not disturb the shutdown. run() sets it again afterwards.
+    interrupted |=
+        Thread.interrupted(); // Clear the interrupt flag, so that it does not disturb the shutdown.
+    // run() sets it again afterwards.
     loop.shutDown();
     LOG.log(Level.INFO, "Inbox consumer [{0}] has stopped", settings.name());
   }
@@ -188,7 +193,10 @@ public final class ConsumerRun {
     }
   }
 
-  /** Asks the consumer to stop, and waits until it has stopped. It does not wait if it is called on one of the consumer's own threads. */
+  /**
+   * Asks the consumer to stop, and waits until it has stopped. It does not wait if it is called on
+   * one of the consumer's own threads.
+   */
   public void close() {
     closing.request();
     Thread polling = poller.get();

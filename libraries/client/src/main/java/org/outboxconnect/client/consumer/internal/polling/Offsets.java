@@ -86,7 +86,10 @@ final class Offsets {
     return recreated;
   }
 
-  /** The partitions whose offset was committed in another Kafka cluster, from which the topic has been mirrored. */
+  /**
+   * The partitions whose offset was committed in another Kafka cluster, from which the topic has
+   * been mirrored.
+   */
   Set<TopicPartition> mirrored() {
     return mirrored;
   }
@@ -97,7 +100,10 @@ final class Offsets {
     return checkpoints;
   }
 
-  /** Notes the offsets that a batch has reached, so that the next call of {@link #commit} commits them. */
+  /**
+   * Notes the offsets that a batch has reached, so that the next call of {@link #commit} commits
+   * them.
+   */
   void advance(Batch batch) {
     batch
         .commits()
@@ -141,7 +147,8 @@ final class Offsets {
 
   /**
    * Discards the bookmarks of newly assigned partitions, so that they are read again. They can be
-   * stale, because with {@code group.protocol=consumer}, Kafka still lists a partition as assigned for a short time after revoking it.
+   * stale, because with {@code group.protocol=consumer}, Kafka still lists a partition as assigned
+   * for a short time after revoking it.
    */
   void assigned(Collection<TopicPartition> partitions) {
     bookmarks.keySet().removeAll(partitions);

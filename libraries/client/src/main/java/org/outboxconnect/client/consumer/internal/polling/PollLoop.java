@@ -28,7 +28,10 @@ import org.outboxconnect.client.consumer.internal.processing.Worker;
 import org.outboxconnect.client.internal.TestResets;
 
 /**
- * Polls Kafka, and hands the records of each poll as a {@link Batch} to the {@link Worker}, which processes them on another thread. The loop keeps polling while the worker is busy, so that a slow handler does not cause a rebalance. All partitions are paused while the worker has a batch. Not thread-safe.
+ * Polls Kafka, and hands the records of each poll as a {@link Batch} to the {@link Worker}, which
+ * processes them on another thread. The loop keeps polling while the worker is busy, so that a slow
+ * handler does not cause a rebalance. All partitions are paused while the worker has a batch. Not
+ * thread-safe.
  */
 final class PollLoop implements ConsumerRebalanceListener {
 
@@ -77,7 +80,11 @@ final class PollLoop implements ConsumerRebalanceListener {
         settle(inFlight);
         if (!closing.isRequested()) {
           worker.watch();
-          begin(poll(Duration.ZERO)); // Poll without waiting. If there is a backlog, the Kafka consumer has already buffered the next records.
+          begin(
+              poll(
+                  Duration
+                      .ZERO)); // Poll without waiting. If there is a backlog, the Kafka consumer
+          // has already buffered the next records.
         }
       } else {
         worker.watch();
@@ -98,7 +105,10 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Returns the records, or none of them if some belong to a partition that this consumer has lost. With {@code group.protocol=consumer}, Kafka 4.2 can return such records from the same poll that reports the loss. If they were passed on, they would be applied before the earlier records that the worker has just dropped.
+   * Returns the records, or none of them if some belong to a partition that this consumer has lost.
+   * With {@code group.protocol=consumer}, Kafka 4.2 can return such records from the same poll that
+   * reports the loss. If they were passed on, they would be applied before the earlier records that
+   * the worker has just dropped.
    */
   private ConsumerRecords<byte[], byte[]> ofAssigned(ConsumerRecords<byte[], byte[]> records) {
     if (assigned.containsAll(records.partitions())) {
@@ -109,7 +119,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Starts a batch with the polled records. If there are no records, it may start an empty batch, in which the worker checks the database. It does so after an assignment, periodically, and at the worker's request.
+   * Starts a batch with the polled records. If there are no records, it may start an empty batch,
+   * in which the worker checks the database. It does so after an assignment, periodically, and at
+   * the worker's request.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
     if (!verifyPositions(records)) {
@@ -128,7 +140,10 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Tells the worker where the logs of the polled partitions end. The worker uses this to know which records were delayed by an outage of a service that the handler calls. When keys are processed in parallel, a partition can stay paused for the whole outage, and polls then tell nothing about it. So this method also asks the brokers from time to time.
+   * Tells the worker where the logs of the polled partitions end. The worker uses this to know
+   * which records were delayed by an outage of a service that the handler calls. When keys are
+   * processed in parallel, a partition can stay paused for the whole outage, and polls then tell
+   * nothing about it. So this method also asks the brokers from time to time.
    */
   private void noteLogEnds(Map<TopicPartition, Long> positions) {
     ifAssigned(
@@ -153,8 +168,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Checks that none of the consumer's positions is an offset in a topic that has since been deleted and recreated. Returns false if the records must not be
-   * handled; they are then polled again.
+   * Checks that none of the consumer's positions is an offset in a topic that has since been
+   * deleted and recreated. Returns false if the records must not be handled; they are then polled
+   * again.
    */
   private boolean verifyPositions(ConsumerRecords<byte[], byte[]> records) {
     try {
@@ -208,7 +224,8 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Runs the action for each partition, and skips those that are no longer assigned. With {@code group.protocol=consumer}, a partition can be revoked at any time, not only during a poll.
+   * Runs the action for each partition, and skips those that are no longer assigned. With {@code
+   * group.protocol=consumer}, a partition can be revoked at any time, not only during a poll.
    */
   private static void ifAssigned(
       Collection<TopicPartition> partitions, java.util.function.Consumer<TopicPartition> action) {
@@ -252,13 +269,20 @@ final class PollLoop implements ConsumerRebalanceListener {
       if (pause.isZero()) {
         ifAssigned(Set.of(partition), each -> consumer.resume(List.of(each)));
       } else if (pause.compareTo(timeout) < 0) {
-        timeout = pause.plusMillis(1); // Add a millisecond, because Kafka rounds the timeout down to whole milliseconds.
+        timeout =
+            pause.plusMillis(
+                1); // Add a millisecond, because Kafka rounds the timeout down to whole
+        // milliseconds.
       }
     }
     return timeout;
   }
 
-  /** Seeks back after the database has lost transactions. The partition is read again from the offset that {@code inbox_progress} has for it, or from the beginning if that table has no row for it. */
+  /**
+   * Seeks back after the database has lost transactions. The partition is read again from the
+   * offset that {@code inbox_progress} has for it, or from the beginning if that table has no row
+   * for it.
+   */
   private void rewind(TopicPartition partition, OptionalLong finishedTo) {
     LOG.log(
         Level.WARNING,
@@ -299,7 +323,8 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     if (!isShutDown) {
-      // Wait for running handlers for four fifths of the grace period. The rest is needed to record the progress of the partitions.
+      // Wait for running handlers for four fifths of the grace period. The rest is needed to record
+      // the progress of the partitions.
       Duration patience = settings.kafka().handlerGracePeriod().multipliedBy(4).dividedBy(5);
       worker.handOver(partitions, patience).ifPresent(open::add);
     }
@@ -324,7 +349,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
     if (inFlight != null && inFlight.touches(partitions)) {
-      worker.stop(); // Make no further attempts on these records. The partitions' new owner makes and counts its own attempts.
+      worker
+          .stop(); // Make no further attempts on these records. The partitions' new owner makes and
+      // counts its own attempts.
     }
     forget(partitions);
     logChange("has lost", partitions);
@@ -341,7 +368,8 @@ final class PollLoop implements ConsumerRebalanceListener {
     assigned.removeAll(partitions);
     offsets.revoked(partitions);
     if (inFlight != null) {
-      // This must precede worker.forget. In the other order, the batch could give the worker new records of these partitions after it has forgotten them.
+      // This must precede worker.forget. In the other order, the batch could give the worker new
+      // records of these partitions after it has forgotten them.
       inFlight.revoke(partitions);
     }
     worker.forget(partitions);

@@ -30,8 +30,8 @@ final class TopicIdentities implements AutoCloseable {
   private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
   /**
-   * How long to wait for the first answer after an assignment. It is longer than {@link #MAX_WAIT}, because an offset that
-   * is used or committed before that answer cannot be verified.
+   * How long to wait for the first answer after an assignment. It is longer than {@link #MAX_WAIT},
+   * because an offset that is used or committed before that answer cannot be verified.
    */
   private static final Duration FIRST_WAIT = Duration.ofSeconds(5);
 
@@ -64,7 +64,11 @@ final class TopicIdentities implements AutoCloseable {
     }
   }
 
-  /** Discards the pending request, and makes the next {@link #poll} send a new one. Call this after reading committed offsets, because the pending answer may describe the topic as it was before those offsets were committed. */
+  /**
+   * Discards the pending request, and makes the next {@link #poll} send a new one. Call this after
+   * reading committed offsets, because the pending answer may describe the topic as it was before
+   * those offsets were committed.
+   */
   void expire() {
     pending = null;
     dueAt = System.nanoTime();

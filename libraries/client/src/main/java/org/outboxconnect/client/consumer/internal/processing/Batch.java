@@ -24,7 +24,12 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /**
- * The records of one poll and their progress. The {@link Worker} writes the progress and the polling thread reads it. No offset is committed for a partition until the worker has reported its progress. A record is <em>settled</em> once it needs no more processing, for example because it was applied or dead-lettered. A partition's <em>checkpoint</em> is an offset that the column {@code inbox_progress.finished_to} is known to have reached. A lower value in that column shows that the database has lost transactions.
+ * The records of one poll and their progress. The {@link Worker} writes the progress and the
+ * polling thread reads it. No offset is committed for a partition until the worker has reported its
+ * progress. A record is <em>settled</em> once it needs no more processing, for example because it
+ * was applied or dead-lettered. A partition's <em>checkpoint</em> is an offset that the column
+ * {@code inbox_progress.finished_to} is known to have reached. A lower value in that column shows
+ * that the database has lost transactions.
  */
 public final class Batch {
 
@@ -52,7 +57,10 @@ public final class Batch {
    */
   public record Commit(long offset, long checkpoint) {}
 
-  /** Creates a batch without records, in which the worker reports the final progress of partitions that the consumer gives up. */
+  /**
+   * Creates a batch without records, in which the worker reports the final progress of partitions
+   * that the consumer gives up.
+   */
   static Batch empty() {
     return new Batch(ConsumerRecords.empty(), Map.of(), Map.of(), Set.of());
   }
@@ -62,7 +70,8 @@ public final class Batch {
    *
    * @param positions the consumer's positions after the poll, which skip transaction markers
    * @param checkpoints the checkpoint of every assigned partition
-   * @param mirrored the partitions whose checkpoint was committed in another Kafka cluster, from which the topic has been mirrored
+   * @param mirrored the partitions whose checkpoint was committed in another Kafka cluster, from
+   *     which the topic has been mirrored
    */
   public Batch(
       ConsumerRecords<byte[], byte[]> polled,
@@ -130,7 +139,10 @@ public final class Batch {
   }
 
   /**
-   * Lets the handler run. The polling thread calls this once the commit of the previous batch's offsets has succeeded or failed. If the handler ran before that commit and crashed the process, the next process would begin with the previous batch. It would then overwrite the mark in {@code inbox_progress} that shows that this batch was being processed during the crash.
+   * Lets the handler run. The polling thread calls this once the commit of the previous batch's
+   * offsets has succeeded or failed. If the handler ran before that commit and crashed the process,
+   * the next process would begin with the previous batch. It would then overwrite the mark in
+   * {@code inbox_progress} that shows that this batch was being processed during the crash.
    */
   public void release() {
     released.complete(true);

@@ -22,7 +22,11 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.RecordProcessor.Counting;
 import org.outboxconnect.client.consumer.internal.processing.RecordTransactions.Applied;
 
-/** Processes the records of a poll together, or individually after a failure or a crash. Before the handler runs, the records are marked as <em>in flight</em> in {@code inbox_progress}. A mark that is still there at the next start shows which records were being processed during a crash. */
+/**
+ * Processes the records of a poll together, or individually after a failure or a crash. Before the
+ * handler runs, the records are marked as <em>in flight</em> in {@code inbox_progress}. A mark that
+ * is still there at the next start shows which records were being processed during a crash.
+ */
 final class BatchProcessor implements Processor {
 
   /** How long an open transaction waits for the offset commit of the previous batch. */
@@ -85,7 +89,8 @@ final class BatchProcessor implements Processor {
     if (begun.hasDeadLetters()) {
       begun.batch().awaitRelease();
       Set<TopicPartition> active = ends(records).keySet();
-      topic.send( // Send redelivered dead letters again, because a row in inbox_parked does not prove that the dead-letter topic has the record.
+      topic.send( // Send redelivered dead letters again, because a row in inbox_parked does not
+          // prove that the dead-letter topic has the record.
           begun.parked().redelivered().stream()
               .filter(letter -> active.contains(letter.record().partition()))
               .toList(),
@@ -105,15 +110,17 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Applies the records in transactions of about 100 ms. After a conflict with another transaction, such as a deadlock, it applies the rest
-   * individually, because transactions with one record hold the fewest locks.
+   * Applies the records in transactions of about 100 ms. After a conflict with another transaction,
+   * such as a deadlock, it applies the rest individually, because transactions with one record hold
+   * the fewest locks.
    */
   private void processInParts(Begun begun, List<Received> records) {
     for (List<Received> rest = records; !rest.isEmpty(); rest = remaining(begun, rest)) {
       try {
         processGroup(begun, rest.subList(0, Math.min(size.records(), rest.size())));
       } catch (Regroup.TooLarge tooLarge) {
-        // The transaction had too many records and was rolled back. The next iteration tries again with fewer.
+        // The transaction had too many records and was rolled back. The next iteration tries again
+        // with fewer.
       } catch (Regroup.Conflicted conflicted) {
         processSeparated(begun, remaining(begun, rest));
         return;
@@ -121,14 +128,20 @@ final class BatchProcessor implements Processor {
     }
   }
 
-  /** The records that still have to be applied or dead-lettered, and whose partition does not wait for a retry. */
+  /**
+   * The records that still have to be applied or dead-lettered, and whose partition does not wait
+   * for a retry.
+   */
   private List<Received> remaining(Begun begun, List<Received> records) {
     return records.stream()
         .filter(record -> !begun.batch().isSettled(record) && !pauses.has(record.partition()))
         .toList();
   }
 
-  /** Applies the records together, unless the payloads that must be fetched from the payload store are too large to be in memory at the same time. In that case it applies them individually. */
+  /**
+   * Applies the records together, unless the payloads that must be fetched from the payload store
+   * are too large to be in memory at the same time. In that case it applies them individually.
+   */
   private void processGroup(Begun begun, List<Received> records) {
     if (settings.payloads().fitTogether(records)) {
       processTogether(begun, records);
@@ -137,7 +150,10 @@ final class BatchProcessor implements Processor {
     }
   }
 
-  /** Retries the records whose partitions were paused for a later attempt, and returns the batch's other records. If a record is postponed again, the later records of its partition are left out. */
+  /**
+   * Retries the records whose partitions were paused for a later attempt, and returns the batch's
+   * other records. If a record is postponed again, the later records of its partition are left out.
+   */
   private List<Received> retry(Begun begun, List<Received> resumed) {
     List<Received> rest = new ArrayList<>(begun.records());
     for (Received record : resumed) {
@@ -175,7 +191,9 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Removes the in-flight marks of these partitions. A partition whose record is waiting for its next attempt keeps its mark, so that the partition's next owner continues the count of attempts.
+   * Removes the in-flight marks of these partitions. A partition whose record is waiting for its
+   * next attempt keeps its mark, so that the partition's next owner continues the count of
+   * attempts.
    */
   private void cancel(Set<TopicPartition> partitions) {
     Set<TopicPartition> idle = new HashSet<>(partitions);
@@ -197,7 +215,8 @@ final class BatchProcessor implements Processor {
       size.committed(selected.size(), applied.calls(), applied.handlerTime());
       begun.batch().finished(ends);
     } catch (Regroup regroup) {
-      throw regroup; // The caller retries the records in smaller groups, so they keep their in-flight marks.
+      throw regroup; // The caller retries the records in smaller groups, so they keep their
+      // in-flight marks.
     } catch (Stopped | InboxConsumerException notACrash) {
       cancel(begun.batch().ranges().keySet());
       throw notACrash;
@@ -215,7 +234,10 @@ final class BatchProcessor implements Processor {
   }
 
   /**
-   * Applies the records in one transaction. The message IDs are inserted into the inbox while the polling thread is still committing the previous batch's offsets. Only the handler has to wait for that commit; see {@link Batch#release}. If the commit is slow, this method rolls back, waits outside the transaction and starts again.
+   * Applies the records in one transaction. The message IDs are inserted into the inbox while the
+   * polling thread is still committing the previous batch's offsets. Only the handler has to wait
+   * for that commit; see {@link Batch#release}. If the commit is slow, this method rolls back,
+   * waits outside the transaction and starts again.
    */
   private Applied applyWhenReleased(
       Batch batch, List<Received.WithMessage> records, ConsumerDatabase.Write finish)
@@ -248,11 +270,16 @@ final class BatchProcessor implements Processor {
     }
   }
 
-  /** Applies or dead-letters one record. Returns false if the record is postponed instead, which means that its partition is paused until a later attempt. */
+  /**
+   * Applies or dead-letters one record. Returns false if the record is postponed instead, which
+   * means that its partition is paused until a later attempt.
+   */
   private boolean processOne(Begun begun, Received record, Counting counting) {
     begun.batch().awaitRelease();
     stop.check();
-    // A crash is blamed on a record if the in-flight mark covered only that record. This does not apply with a transaction per record, where the mark always shrinks to the last record of the batch.
+    // A crash is blamed on a record if the in-flight mark covered only that record. This does not
+    // apply with a transaction per record, where the mark always shrinks to the last record of the
+    // batch.
     boolean crashedAlone =
         settings.transactionPer() == TransactionPer.BATCH
             && begun.previous().stream().anyMatch(row -> row.isOnly(record));
@@ -264,7 +291,10 @@ final class BatchProcessor implements Processor {
         ends(List.of(record)));
   }
 
-  /** Applies or dead-letters the record and advances the partitions' progress to the offsets in {@code ends}. Returns false, without advancing, if the record is postponed. */
+  /**
+   * Applies or dead-letters the record and advances the partitions' progress to the offsets in
+   * {@code ends}. Returns false, without advancing, if the record is postponed.
+   */
   private boolean settle(
       Begun begun,
       Received record,

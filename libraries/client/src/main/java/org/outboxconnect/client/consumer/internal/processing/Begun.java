@@ -19,13 +19,18 @@ import org.outboxconnect.client.internal.Backend;
 import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.TestResets;
 
-/** A batch whose processing has begun. It holds the batch's records, and what the tables {@code inbox_progress} and {@code inbox_parked} contained about them at that moment. */
+/**
+ * A batch whose processing has begun. It holds the batch's records, and what the tables {@code
+ * inbox_progress} and {@code inbox_parked} contained about them at that moment.
+ */
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
-   * Checks the database, marks the offset ranges in {@code inbox_progress} as being processed, and looks up the records' dead letters.
+   * Checks the database, marks the offset ranges in {@code inbox_progress} as being processed, and
+   * looks up the records' dead letters.
    *
-   * @throws Restored if the database has lost transactions; the batch then lists the partitions that must be read again
+   * @throws Restored if the database has lost transactions; the batch then lists the partitions
+   *     that must be read again
    */
   static Begun begin(
       Settings settings,
@@ -41,7 +46,8 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
             ? tables.parked().find(records, batch.ranges())
             : new ParkedRecords(settings.keyPolicy());
     Begun begun = new Begun(batch, records, previous, parked);
-    // Check that the inbox table can detect duplicates, if the batch is empty or has dead letters. For any other batch, the first insert into the inbox does this check.
+    // Check that the inbox table can detect duplicates, if the batch is empty or has dead letters.
+    // For any other batch, the first insert into the inbox does this check.
     if (records.isEmpty() || begun.hasDeadLetters()) {
       Optional<InboxDefect> defect = Backend.of(tables.connection()).findDefect(settings.schema());
       if (defect.isPresent()) {
@@ -54,13 +60,18 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     return begun;
   }
 
-  /** Rolls back and asks for a partition to be read again if its row in {@code inbox_progress} is below its checkpoint. The checkpoint is an offset that the row is known to have reached, so a lower value means that the database has lost transactions. */
+  /**
+   * Rolls back and asks for a partition to be read again if its row in {@code inbox_progress} is
+   * below its checkpoint. The checkpoint is an offset that the row is known to have reached, so a
+   * lower value means that the database has lost transactions.
+   */
   private static void requireCheckpoints(
       Settings settings, Tables tables, Batch batch, List<Progress> previous) throws SQLException {
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A partition without a row is not behind if its topic was mirrored from another Kafka cluster under a new name, and the database has reached the checkpoint under the old name.
+      // A partition without a row is not behind if its topic was mirrored from another Kafka
+      // cluster under a new name, and the database has reached the checkpoint under the old name.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null

@@ -59,11 +59,20 @@ final class ConsumerDatabase {
   /** What a transaction does. */
   enum Purpose {
     BOOKKEEPING,
-    /** Bookkeeping in a tenant's database, which the application's {@code MessageContext} has selected. That database may have been removed. */
+    /**
+     * Bookkeeping in a tenant's database, which the application's {@code MessageContext} has
+     * selected. That database may have been removed.
+     */
     TENANT_BOOKKEEPING,
-    /** The transaction calls the handler. After a deadlock or serialization failure, it is retried unchanged. */
+    /**
+     * The transaction calls the handler. After a deadlock or serialization failure, it is retried
+     * unchanged.
+     */
     HANDLER,
-    /** The transaction calls the handler for several records. After a deadlock or serialization failure, each record gets its own transaction. */
+    /**
+     * The transaction calls the handler for several records. After a deadlock or serialization
+     * failure, each record gets its own transaction.
+     */
     DIVISIBLE_HANDLER
   }
 
@@ -92,8 +101,10 @@ final class ConsumerDatabase {
    *
    * @throws HandlerFailure if the handler or the commit failed, and the failure is not transient
    * @throws InboxConsumerException if anything else failed, and the failure is not transient
-   * @throws Regroup.Conflicted if the purpose is {@link Purpose#DIVISIBLE_HANDLER}, and the transaction had a deadlock or serialization failure
-   * @throws Stopped if the transaction failed after a request to stop. That request may have caused the failure by cancelling a statement
+   * @throws Regroup.Conflicted if the purpose is {@link Purpose#DIVISIBLE_HANDLER}, and the
+   *     transaction had a deadlock or serialization failure
+   * @throws Stopped if the transaction failed after a request to stop. That request may have caused
+   *     the failure by cancelling a statement
    */
   <T> T withHandler(TransactionRunner.Work<T> work, Purpose purpose) throws HandlerFailure {
     return retrying(work, purpose);
@@ -126,7 +137,8 @@ final class ConsumerDatabase {
     return query(work, Purpose.BOOKKEEPING);
   }
 
-  @SuppressWarnings("try") // The try block does not use the scope variable, which exists only to be closed.
+  @SuppressWarnings(
+      "try") // The try block does not use the scope variable, which exists only to be closed.
   private <T> T query(Query<T> work, Purpose purpose) {
     try (Scope includingCommit = JavaAgent.untraced()) {
       return retrying(connection -> work.on(tables.on(connection)), purpose);
@@ -168,7 +180,9 @@ final class ConsumerDatabase {
               Level.INFO,
               "A transaction failed while the inbox consumer was stopping: {0}",
               Failures.describe(reason));
-          Thread.interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler, and must not prevent the cleanup that follows.
+          Thread
+              .interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler,
+          // and must not prevent the cleanup that follows.
           throw new Stopped();
         }
         counts = counts.plus(failure);
@@ -190,14 +204,17 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Whether the application's {@code MessageContext} has selected a database that no longer exists. This needs its own check, because a connection pool reports such a database in the same way as an outage, which would be retried forever.
+   * Whether the application's {@code MessageContext} has selected a database that no longer exists.
+   * This needs its own check, because a connection pool reports such a database in the same way as
+   * an outage, which would be retried forever.
    */
   private boolean isRemovedTenant(Exception failure) {
     return settings.context() != null && SqlStates.isMissingDatabase(failure);
   }
 
   /**
-   * Runs the work in one transaction. It throws what the work threw, even if the {@link TransactionRunner} has wrapped, replaced or swallowed that exception.
+   * Runs the work in one transaction. It throws what the work threw, even if the {@link
+   * TransactionRunner} has wrapped, replaced or swallowed that exception.
    */
   private <T> T once(TransactionRunner.Work<T> work, boolean callsHandler) throws Exception {
     workFailure = null;
@@ -217,7 +234,8 @@ final class ConsumerDatabase {
       }
       throw e;
     } finally {
-      inUse = null; // Keep the connection available to cancel() and abort() until here, because the commit may block too.
+      inUse = null; // Keep the connection available to cancel() and abort() until here, because the
+      // commit may block too.
     }
   }
 
@@ -237,7 +255,8 @@ final class ConsumerDatabase {
       workFailure = e;
       throw e;
     } finally {
-      resumeTracing(); // Resume tracing before the commit, because the application's callbacks run during the commit.
+      resumeTracing(); // Resume tracing before the commit, because the application's callbacks run
+      // during the commit.
     }
   }
 
@@ -261,7 +280,11 @@ final class ConsumerDatabase {
     }
   }
 
-  /** Returns a hint that the connection pool may be too small, or an empty string. A pool reports its timeout with {@link SQLTransientConnectionException}. The hint is only a guess, because a database outage can cause that exception too. */
+  /**
+   * Returns a hint that the connection pool may be too small, or an empty string. A pool reports
+   * its timeout with {@link SQLTransientConnectionException}. The hint is only a guess, because a
+   * database outage can cause that exception too.
+   */
   private String poolHint(Throwable failure) {
     boolean mayBePool =
         Causes.of(failure, SQLTransientConnectionException.class).findAny().isPresent();
@@ -308,7 +331,10 @@ final class ConsumerDatabase {
   }
 
   private static InboxConsumerException fatal(Exception failure) {
-    if (failure.getClass() == OutboxException.class) { // This exception reports a defect of the inbox table, and its message already has a hint.
+    if (failure.getClass()
+        == OutboxException
+            .class) { // This exception reports a defect of the inbox table, and its message already
+      // has a hint.
       return new InboxConsumerException(
           "The inbox consumer cannot continue. " + failure.getMessage(), failure);
     }

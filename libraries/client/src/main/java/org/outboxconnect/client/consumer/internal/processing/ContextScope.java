@@ -25,7 +25,10 @@ record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
     }
   }
 
-  /** Whether the application has set a context. If so, new connections may lead to a tenant's database instead of the consumer's own. */
+  /**
+   * Whether the application has set a context. If so, new connections may lead to a tenant's
+   * database instead of the consumer's own.
+   */
   boolean isSet() {
     return context != null;
   }

@@ -54,7 +54,9 @@ record Effects(Settings settings, Settings.Handler handler) {
       settings.inbox().applyAll(connection, ids, handling);
       return handled.size();
     } catch (SQLException | AbortedTransactionException | EndedTransactionException e) {
-      if (!handled.isEmpty()) { // The handler has run, so this counts as its failure: it may have swallowed an SQL error or lost the connection.
+      if (!handled
+          .isEmpty()) { // The handler has run, so this counts as its failure: it may have swallowed
+        // an SQL error or lost the connection.
         throw new HandlerFailure(e, connection);
       }
       throw e;
@@ -66,7 +68,9 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Returns the IDs to record in the inbox. A record that an operator has replayed for this consumer has a derived inbox ID, so that it is applied once more. For such a record, the event's own ID is recorded too, because the original record may never have arrived.
+   * Returns the IDs to record in the inbox. A record that an operator has replayed for this
+   * consumer has a derived inbox ID, so that it is applied once more. For such a record, the
+   * event's own ID is recorded too, because the original record may never have arrived.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
     List<UUID> ids = new ArrayList<>(records.size());
@@ -79,7 +83,10 @@ record Effects(Settings settings, Settings.Handler handler) {
     return ids;
   }
 
-  /** Omits the records that an earlier release has recorded in the inbox under a truncated ID. Such releases dropped digits of some IDs when they parsed them as UUIDs. */
+  /**
+   * Omits the records that an earlier release has recorded in the inbox under a truncated ID. Such
+   * releases dropped digits of some IDs when they parsed them as UUIDs.
+   */
   private List<Received.WithMessage> notAppliedEarlier(
       Connection connection, List<Received.WithMessage> records) throws SQLException {
     List<Received.WithMessage> fresh = new ArrayList<>(records.size());
@@ -94,7 +101,10 @@ record Effects(Settings settings, Settings.Handler handler) {
     return fresh;
   }
 
-  /** Returns the first record that has each of the given IDs, so that a message that occurs twice in the list is handled once. */
+  /**
+   * Returns the first record that has each of the given IDs, so that a message that occurs twice in
+   * the list is handled once.
+   */
   private static List<Received.WithMessage> withIds(
       List<Received.WithMessage> records, List<UUID> ids) {
     Set<UUID> left = new HashSet<>(ids);
@@ -109,7 +119,8 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Fetches the stored payloads of these records. It runs after the inbox insert, so that nothing is fetched for a duplicate, whose payload may have expired from the payload store.
+   * Fetches the stored payloads of these records. It runs after the inbox insert, so that nothing
+   * is fetched for a duplicate, whose payload may have expired from the payload store.
    */
   private List<Received.WithMessage> withPayloads(
       Connection connection, List<Received.WithMessage> records) throws HandlerFailure {

@@ -10,13 +10,19 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Handles the failures of records that run <em>ahead</em>, which means while an earlier record of their partition is unfinished. Such a failure does not count as an attempt, and creates no dead letter. Attempts are counted and dead letters are created only in the record's <em>turn</em>, when all earlier records have finished; see {@link KeyScheduler}. Thread-safe.
+ * Handles the failures of records that run <em>ahead</em>, which means while an earlier record of
+ * their partition is unfinished. Such a failure does not count as an attempt, and creates no dead
+ * letter. Attempts are counted and dead letters are created only in the record's <em>turn</em>,
+ * when all earlier records have finished; see {@link KeyScheduler}. Thread-safe.
  */
 final class FailuresAhead {
 
   private static final Logger LOG = System.getLogger(FailuresAhead.class.getName());
 
-  /** An outage of a service that the handler calls can fail thousands of records, so at most one failure is logged in this interval. */
+  /**
+   * An outage of a service that the handler calls can fail thousands of records, so at most one
+   * failure is logged in this interval.
+   */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
   private final Settings settings;
@@ -29,7 +35,10 @@ final class FailuresAhead {
     this.outages = shared.outages();
   }
 
-  /** Returns the delay after which the record may run ahead again, or empty if it has to wait for its turn. */
+  /**
+   * Returns the delay after which the record may run ahead again, or empty if it has to wait for
+   * its turn.
+   */
   Optional<Duration> backoff(Pending pending, HandlerFailure failure) {
     pending.failuresAhead++;
     if (failure.unreadable().isPresent() || failure.isPartlyCommitted()) {

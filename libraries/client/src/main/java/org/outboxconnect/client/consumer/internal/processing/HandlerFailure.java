@@ -15,7 +15,10 @@ final class HandlerFailure extends Exception {
 
   /** Where a transaction with the handler has failed. */
   enum Phase {
-    /** In the application's filter or {@code MessageContext}, or in the database that this context has selected. */
+    /**
+     * In the application's filter or {@code MessageContext}, or in the database that this context
+     * has selected.
+     */
     BEFORE_HANDLER,
     HANDLER,
     /** In the handler, after one of its statements has committed the transaction. */

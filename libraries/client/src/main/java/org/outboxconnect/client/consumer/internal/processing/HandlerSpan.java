@@ -10,21 +10,26 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.contract.internal.tracing.AgentSpans;
 
 /**
- * Describes the CONSUMER span in which the handler gets one message, independently of the tracer that creates the span.
+ * Describes the CONSUMER span in which the handler gets one message, independently of the tracer
+ * that creates the span.
  *
  * @param attributes the span's attributes, each a string or a long
- * @param continuesTrace true if the span continues the writer's trace, and false if it only links to that trace
+ * @param continuesTrace true if the span continues the writer's trace, and false if it only links
+ *     to that trace
  */
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
   /**
-   * The age of an event from which its span only links to the writer's trace, instead of continuing it. Tracing back ends wait for a limited time for the rest of a trace before they sample it, and this age is above that time.
+   * The age of an event from which its span only links to the writer's trace, instead of continuing
+   * it. Tracing back ends wait for a limited time for the rest of a trace before they sample it,
+   * and this age is above that time.
    */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 
   static HandlerSpan of(Received.WithMessage record) {
     InboxMessage message = record.message();
-    // Take the time at which the event was written from its ID, if that is a UUIDv7. The record's timestamp is only the fallback, because it is set by the relay.
+    // Take the time at which the event was written from its ID, if that is a UUIDv7. The record's
+    // timestamp is only the fallback, because it is set by the relay.
     UUID id = message.id();
     long written =
         id.version() == 7 ? id.getMostSignificantBits() >>> 16 : record.raw().timestamp();
@@ -40,7 +45,10 @@ public record HandlerSpan(String name, Map<String, Object> attributes, boolean c
         System.currentTimeMillis() - written < MAX_TRACE_AGE.toMillis());
   }
 
-  /** Wraps a handler so that each message is handled in a CONSUMER span that OpenTelemetry's Java agent creates. */
+  /**
+   * Wraps a handler so that each message is handled in a CONSUMER span that OpenTelemetry's Java
+   * agent creates.
+   */
   public static Settings.Handler around(MessageHandler handler, AgentSpans agent) {
     return (connection, records) -> {
       for (Received.WithMessage record : records) {

@@ -25,7 +25,9 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
 /**
- * Runs the transactions that call the handler, and decides whether a failure is caused by the records or affects the whole consumer. An exception does not show whether a transaction has committed, so this class checks whether the inbox has the records' rows. Not thread-safe.
+ * Runs the transactions that call the handler, and decides whether a failure is caused by the
+ * records or affects the whole consumer. An exception does not show whether a transaction has
+ * committed, so this class checks whether the inbox has the records' rows. Not thread-safe.
  */
 final class HandlerTransactions {
 
@@ -38,7 +40,11 @@ final class HandlerTransactions {
   /** The records that the handler was given in the last transaction. */
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
-  /** The failures of records whose shared transaction was committed halfway by an SQL statement of the handler, by inbox ID. An entry stays until its record is run alone, and that run then throws the stored failure instead of calling the handler again. */
+  /**
+   * The failures of records whose shared transaction was committed halfway by an SQL statement of
+   * the handler, by inbox ID. An entry stays until its record is run alone, and that run then
+   * throws the stored failure instead of calling the handler again.
+   */
   private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
 
   /** The statements of a transaction, which may run several times. */
@@ -69,10 +75,12 @@ final class HandlerTransactions {
   }
 
   /**
-   * Runs the body in a transaction and commits it, inside the {@code MessageContext} that the application sets for the records, if any.
+   * Runs the body in a transaction and commits it, inside the {@code MessageContext} that the
+   * application sets for the records, if any.
    *
    * @throws HandlerFailure if the records are the cause, and are not applied
-   * @throws InboxConsumerException if the failure would affect every record, so that the consumer cannot continue
+   * @throws InboxConsumerException if the failure would affect every record, so that the consumer
+   *     cannot continue
    */
   <T> T run(List<Received.WithMessage> records, Body<T> body) throws HandlerFailure {
     requireNotPartlyCommitted(records);
@@ -87,7 +95,10 @@ final class HandlerTransactions {
         unusable = e.getCause();
       }
     }
-    isRecorded(List.of(UUID.randomUUID())); // The database that the context selected is unusable. Test the consumer's own inbox with a random ID. If that is unusable too, this call throws and stops the consumer.
+    isRecorded(
+        List.of(UUID.randomUUID())); // The database that the context selected is unusable. Test the
+    // consumer's own inbox with a random ID. If that is unusable too,
+    // this call throws and stops the consumer.
     LOG.log(
         Level.WARNING,
         "{0} cannot use the database that its context has selected: {1}. [Hint: check that the tenant exists, and that its database has an inbox with the privileges in docs/guides/consuming.md]",

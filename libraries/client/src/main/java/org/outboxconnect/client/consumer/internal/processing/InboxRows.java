@@ -10,9 +10,14 @@ import org.outboxconnect.client.consumer.internal.Restored;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * Checks that the inbox still has the rows of records that were applied while earlier records of their partition were unfinished. Such records do not advance {@code inbox_progress}, so that table does not show whether a restore of the database has undone them.
+ * Checks that the inbox still has the rows of records that were applied while earlier records of
+ * their partition were unfinished. Such records do not advance {@code inbox_progress}, so that
+ * table does not show whether a restore of the database has undone them.
  *
- * <p>The check inserts the IDs, and rolls back if any ID turns out to be new. It does not use a SELECT, because that would fix the transaction's snapshot before the handler runs. At SERIALIZABLE, a SELECT would also conflict with the inserts for other keys, which run in parallel.
+ * <p>The check inserts the IDs, and rolls back if any ID turns out to be new. It does not use a
+ * SELECT, because that would fix the transaction's snapshot before the handler runs. At
+ * SERIALIZABLE, a SELECT would also conflict with the inserts for other keys, which run in
+ * parallel.
  */
 record InboxRows(Settings settings, ConsumerDatabase database) {
 
@@ -30,11 +35,14 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
   }
 
   /**
-   * Checks each row in a transaction of its own, inside the {@code MessageContext} of its record, which may select a tenant's database.
+   * Checks each row in a transaction of its own, inside the {@code MessageContext} of its record,
+   * which may select a tenant's database.
    *
-   * @throws Restored if a row is missing, or its database cannot be used. The record then runs again. If the failure persists, it counts as a failed attempt of that record
+   * @throws Restored if a row is missing, or its database cannot be used. The record then runs
+   *     again. If the failure persists, it counts as a failed attempt of that record
    */
-  @SuppressWarnings("try") // The try block does not use the scope variable, which exists only to be closed.
+  @SuppressWarnings(
+      "try") // The try block does not use the scope variable, which exists only to be closed.
   void requireInContexts(List<Pending> records) {
     for (Pending record : records) {
       try (ContextScope scope = ContextScope.open(settings, List.of(record.readable()))) {

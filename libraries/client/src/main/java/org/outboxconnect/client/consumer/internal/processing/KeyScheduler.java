@@ -27,27 +27,39 @@ import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Ent
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Its transaction
  *       writes only its inbox row. A failure blocks its key, and is not counted. The record can
  *       then be retried ahead, so that it need not wait for the records of other keys.
- *   <li>In a <em>turn</em>, once {@code inbox_progress} has <em>passed</em> all earlier records of its partition, which means that the partition's offset in that table is beyond them. A turn counts attempts, can make a dead letter, and advances {@code
- *       inbox_progress}. Only one turn runs at a time.
+ *   <li>In a <em>turn</em>, once {@code inbox_progress} has <em>passed</em> all earlier records of
+ *       its partition, which means that the partition's offset in that table is beyond them. A turn
+ *       counts attempts, can make a dead letter, and advances {@code inbox_progress}. Only one turn
+ *       runs at a time.
  * </ul>
  *
  * @param <R> the type of the records, whose content the scheduler never inspects
  */
 final class KeyScheduler<R> {
 
-  /** A partition is not read further while it has this many ready records for each thread. A record is ready if it could run ahead at once. */
+  /**
+   * A partition is not read further while it has this many ready records for each thread. A record
+   * is ready if it could run ahead at once.
+   */
   private static final int READY_PER_THREAD = 4;
 
-  /** The fraction of its share of the {@link Limit} that a partition may use even if the other partitions have used up that limit. */
+  /**
+   * The fraction of its share of the {@link Limit} that a partition may use even if the other
+   * partitions have used up that limit.
+   */
   private static final double RESERVE = 0.1;
 
-  /** How many records and bytes a consumer may hold in memory. Each assigned partition gets an equal share. */
+  /**
+   * How many records and bytes a consumer may hold in memory. Each assigned partition gets an equal
+   * share.
+   */
   record Limit(int records, long bytes) {}
 
   /**
    * A record that was polled.
    *
-   * @param needsTurn whether the record may run only in its turn, and not ahead. That is so if it is unreadable or already a dead letter, or if its key has a dead letter
+   * @param needsTurn whether the record may run only in its turn, and not ahead. That is so if it
+   *     is unreadable or already a dead letter, or if its key has a dead letter
    */
   record Arrival<R>(long offset, @Nullable String key, long bytes, boolean needsTurn, R record) {}
 
@@ -56,7 +68,10 @@ final class KeyScheduler<R> {
     /** A record that has failed ahead runs ahead again. */
     RETRY_AHEAD,
     TURN,
-    /** The turn of a record that may have been running when a process crashed. No other record runs at the same time, so that another crash can be attributed to this record. */
+    /**
+     * The turn of a record that may have been running when a process crashed. No other record runs
+     * at the same time, so that another crash can be attributed to this record.
+     */
     TURN_ALONE;
 
     boolean isAhead() {
@@ -73,7 +88,10 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A record that may run now. Its transaction may commit the handler's changes only if {@code inbox_progress} is still at or beyond the offset {@code checkpoint}, and the inbox still has the rows of the {@code predecessors}, which are earlier records of the same key. If either check fails, a restore of the database has undone earlier work.
+   * A record that may run now. Its transaction may commit the handler's changes only if {@code
+   * inbox_progress} is still at or beyond the offset {@code checkpoint}, and the inbox still has
+   * the rows of the {@code predecessors}, which are earlier records of the same key. If either
+   * check fails, a restore of the database has undone earlier work.
    */
   record Task<R>(
       PartitionWindow<R> window, Entry<R> entry, Mode mode, long checkpoint, List<R> predecessors) {
@@ -88,7 +106,9 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may pass by advancing to the offset {@code end}. It may do so only if it is still at or beyond {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
+   * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may
+   * pass by advancing to the offset {@code end}. It may do so only if it is still at or beyond
+   * {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
    */
   record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
 
@@ -102,8 +122,10 @@ final class KeyScheduler<R> {
    *
    * @param committable the offset that may be committed
    * @param position the next offset to read
-   * @param interruptedTo the end of the range of offsets that were being processed during a crash, or 0 if there is no such range
-   * @param countedTo the offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too. It is 0 if no record needs that
+   * @param interruptedTo the end of the range of offsets that were being processed during a crash,
+   *     or 0 if there is no such range
+   * @param countedTo the offset up to which the partition's next owner has to count each attempt
+   *     before it calls the handler, so that a crash counts too. It is 0 if no record needs that
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -111,7 +133,10 @@ final class KeyScheduler<R> {
   private final int threads;
   private final Limit limit;
 
-  /** The records of each open partition. A partition moves to the end of this map when it starts a record, so that all partitions get their share of the threads. */
+  /**
+   * The records of each open partition. A partition moves to the end of this map when it starts a
+   * record, so that all partitions get their share of the threads.
+   */
   private final Map<TopicPartition, PartitionWindow<R>> windows = new LinkedHashMap<>();
 
   private final Set<TopicPartition> draining = new HashSet<>();
@@ -128,7 +153,9 @@ final class KeyScheduler<R> {
   private long lastRetryStartedAt;
 
   /**
-   * The time until which new records take priority over retries. After a retry has failed, new records have priority for as long as that retry took, so that slow failures cannot use up a thread that healthy keys need.
+   * The time until which new records take priority over retries. After a retry has failed, new
+   * records have priority for as long as that retry took, so that slow failures cannot use up a
+   * thread that healthy keys need.
    */
   private long retriesYieldUntil = Long.MIN_VALUE;
 
@@ -140,7 +167,10 @@ final class KeyScheduler<R> {
     this.limit = limit;
   }
 
-  /** Opens a partition at an offset, so that its records can be added. The caller has already checked that {@code inbox_progress} is at or beyond {@code checkpoint}. */
+  /**
+   * Opens a partition at an offset, so that its records can be added. The caller has already
+   * checked that {@code inbox_progress} is at or beyond {@code checkpoint}.
+   */
   void open(TopicPartition partition, long position, long checkpoint, Range interrupted) {
     windows.put(partition, new PartitionWindow<>(partition, position, checkpoint, interrupted));
   }
@@ -159,7 +189,10 @@ final class KeyScheduler<R> {
     windows.keySet().removeAll(partitions);
   }
 
-  /** Like {@link #close}, but also undoes {@link #drain}, so that the partitions can run if they are assigned again. */
+  /**
+   * Like {@link #close}, but also undoes {@link #drain}, so that the partitions can run if they are
+   * assigned again.
+   */
   void revoke(Collection<TopicPartition> partitions) {
     close(partitions);
     draining.removeAll(partitions);
@@ -182,7 +215,8 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether a partition should be read. It stays paused until a tenth of its share of the {@link Limit} is free, because polled records that do not fit into the share have to be fetched again.
+   * Whether a partition should be read. It stays paused until a tenth of its share of the {@link
+   * Limit} is free, because polled records that do not fit into the share have to be fetched again.
    */
   boolean wantsRecords(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
@@ -205,7 +239,9 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Whether all partitions together have reached the limit. That can happen before every partition has used its share: a partition may have filled a larger share while fewer partitions were assigned, and may still be stuck with those records.
+   * Whether all partitions together have reached the limit. That can happen before every partition
+   * has used its share: a partition may have filled a larger share while fewer partitions were
+   * assigned, and may still be stuck with those records.
    */
   private boolean isOverdrawn() {
     long records = 0;
@@ -217,7 +253,10 @@ final class KeyScheduler<R> {
     return records >= limit.records || bytes >= limit.bytes;
   }
 
-  /** Prepares for the records of a poll. Call this method before looking up their dead letters in the database, and call {@link #add} afterwards. */
+  /**
+   * Prepares for the records of a poll. Call this method before looking up their dead letters in
+   * the database, and call {@link #add} afterwards.
+   */
   void beginLookup(int assignedPartitions) {
     assigned = Math.max(1, assignedPartitions);
     windows.values().forEach(PartitionWindow::beginLookup);
@@ -254,7 +293,9 @@ final class KeyScheduler<R> {
       }
       boolean isAlone = window.wasInterrupted(lowest);
       if (isAlone && running > 0) {
-        return Optional.empty(); // This record must run alone, so start nothing until the running records have ended. If others kept starting, it would wait forever.
+        return Optional
+            .empty(); // This record must run alone, so start nothing until the running records have
+        // ended. If others kept starting, it would wait forever.
       }
       isTurnTaken = true;
       isTurnAlone = isAlone;
@@ -302,7 +343,10 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Starts a redrive if no turn is running and a thread is free. The redrive takes the place of the one turn that may run at a time. While the redrive has the turn, no record can become a dead letter. Without this rule, a busy key would get new dead letters as fast as the redrive applies the old ones.
+   * Starts a redrive if no turn is running and a thread is free. The redrive takes the place of the
+   * one turn that may run at a time. While the redrive has the turn, no record can become a dead
+   * letter. Without this rule, a busy key would get new dead letters as fast as the redrive applies
+   * the old ones.
    */
   boolean startRedrive() {
     if (isTurnTaken || running >= threads) {
@@ -388,7 +432,10 @@ final class KeyScheduler<R> {
     }
   }
 
-  /** Returns the finished records that {@code inbox_progress} may pass now. The caller must be done with one such list before it works on the next. */
+  /**
+   * Returns the finished records that {@code inbox_progress} may pass now. The caller must be done
+   * with one such list before it works on the next.
+   */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();
     for (PartitionWindow<R> window : windows.values()) {
@@ -410,7 +457,10 @@ final class KeyScheduler<R> {
     pass.window.pass(pass.count);
   }
 
-  /** Whether some partition cannot continue until {@code inbox_progress} has passed its finished records. */
+  /**
+   * Whether some partition cannot continue until {@code inbox_progress} has passed its finished
+   * records.
+   */
   boolean waitsForPass() {
     return windows.values().stream().anyMatch(PartitionWindow::waitsForPass);
   }

@@ -17,8 +17,12 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
- * What one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs one task at a time. A task processes one record, either <em>ahead</em>, while earlier records of its partition may be unfinished, or in its <em>turn</em>, when they have all finished. A task's <em>checkpoint</em> is an offset that {@code inbox_progress} has already reached, and its <em>predecessors</em> are earlier records of the same key. Both are checked to detect a restore of the database.
- * Other threads may use only {@link #stop}, {@link #database} and {@link #thread}.
+ * What one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs one task at a time.
+ * A task processes one record, either <em>ahead</em>, while earlier records of its partition may be
+ * unfinished, or in its <em>turn</em>, when they have all finished. A task's <em>checkpoint</em> is
+ * an offset that {@code inbox_progress} has already reached, and its <em>predecessors</em> are
+ * earlier records of the same key. Both are checked to detect a restore of the database. Other
+ * threads may use only {@link #stop}, {@link #database} and {@link #thread}.
  */
 final class Lane {
 
@@ -35,7 +39,10 @@ final class Lane {
   private final InboxRows rows;
   private boolean hasCalledHandler;
 
-  /** Creates a lane. All lanes can share the writer of the dead-letter topic, because only a turn uses it, and only one turn runs at a time. */
+  /**
+   * Creates a lane. All lanes can share the writer of the dead-letter topic, because only a turn
+   * uses it, and only one turn runs at a time.
+   */
   Lane(Shared shared, DeadLetterTopic topic) {
     this.shared = shared;
     this.topic = topic;
@@ -48,12 +55,16 @@ final class Lane {
   /**
    * Applies a record while earlier ones of its partition may be unfinished.
    *
-   * @throws Restored if the inbox has lost the row of a predecessor, or {@code inbox_progress} is below the checkpoint
+   * @throws Restored if the inbox has lost the row of a predecessor, or {@code inbox_progress} is
+   *     below the checkpoint
    */
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
     if (shared.settings().context() != null) {
-      // Check the checkpoint in a separate transaction, because the application's context may direct the record's transaction to another database. After a restore, that transaction cannot even tell which database it is in, because it recognizes the consumer's own database by the row in inbox_progress.
+      // Check the checkpoint in a separate transaction, because the application's context may
+      // direct the record's transaction to another database. After a restore, that transaction
+      // cannot even tell which database it is in, because it recognizes the consumer's own database
+      // by the row in inbox_progress.
       database.execute(tables -> requireCheckpoint(tables, task));
     }
     try {
@@ -62,7 +73,9 @@ final class Lane {
       if (shared.settings().context() == null || hasCalledHandler) {
         throw missing;
       }
-      // A predecessor's row may be missing only because it is in another tenant's database: the same key can belong to several tenants. So look for each row in the context of its own record.
+      // A predecessor's row may be missing only because it is in another tenant's database: the
+      // same key can belong to several tenants. So look for each row in the context of its own
+      // record.
       rows.requireInContexts(task.predecessors());
       return apply(task, List.of());
     }
@@ -104,7 +117,9 @@ final class Lane {
     }
 
     /**
-     * Checks the predecessors that have the same ID as this record. A duplicate or a replay of a predecessor is about to insert that predecessor's row itself, so a later check would not notice that the row was missing.
+     * Checks the predecessors that have the same ID as this record. A duplicate or a replay of a
+     * predecessor is about to insert that predecessor's row itself, so a later check would not
+     * notice that the row was missing.
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {
@@ -125,7 +140,8 @@ final class Lane {
    * Applies or dead-letters a partition's lowest record, and advances {@code inbox_progress}.
    * Returns whether the record is a dead letter.
    *
-   * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next attempt
+   * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next
+   *     attempt
    */
   boolean runTurn(Task<Pending> task) {
     stop.check();
@@ -135,7 +151,8 @@ final class Lane {
     ParkedRecords parked =
         database.query(
             tables -> tables.parked().find(List.of(record), Map.of(task.partition(), range)));
-    // If the record already is a dead letter, send it again. Its row in inbox_parked does not prove that the dead-letter topic has the record.
+    // If the record already is a dead letter, send it again. Its row in inbox_parked does not prove
+    // that the dead-letter topic has the record.
     topic.send(parked.redelivered(), stop);
     HandlerFailure earlier = pending.failure;
     pending.failure = null;

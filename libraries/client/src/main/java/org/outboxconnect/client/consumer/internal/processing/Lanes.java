@@ -25,7 +25,11 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.processing.KeyScheduler.Task;
 
 /**
- * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to it. Each running task uses one {@link Lane}, which holds what its thread needs. A record runs either <em>ahead</em>, while earlier records of its partition may be unfinished, or in its <em>turn</em>, when they have all finished. Only one turn or redrive runs at a time. Thread-safe: this object's lock guards the scheduler, and is never held during I/O.
+ * Runs the tasks of a {@link KeyScheduler} on a pool of threads, and reports their results to it.
+ * Each running task uses one {@link Lane}, which holds what its thread needs. A record runs either
+ * <em>ahead</em>, while earlier records of its partition may be unfinished, or in its
+ * <em>turn</em>, when they have all finished. Only one turn or redrive runs at a time. Thread-safe:
+ * this object's lock guards the scheduler, and is never held during I/O.
  */
 final class Lanes {
 
@@ -84,7 +88,10 @@ final class Lanes {
     dispatch();
   }
 
-  /** Redrives those dead letters of these partitions for which a retry has been requested. Does nothing if a redrive is running, or has run a moment ago. */
+  /**
+   * Redrives those dead letters of these partitions for which a retry has been requested. Does
+   * nothing if a redrive is running, or has run a moment ago.
+   */
   synchronized void redriveIfDue(Set<TopicPartition> partitions) {
     if (retries.isDue() && !busy.containsKey(redriveLane)) {
       toRedrive = partitions;
@@ -109,7 +116,8 @@ final class Lanes {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
       }
     } catch (InterruptedException e) {
-      // Stop waiting. The interrupt comes from a shutdown, which interrupts the handlers too. The caller reports the records that have finished so far.
+      // Stop waiting. The interrupt comes from a shutdown, which interrupts the handlers too. The
+      // caller reports the records that have finished so far.
     }
   }
 
@@ -124,7 +132,10 @@ final class Lanes {
         .toList();
   }
 
-  /** Whether a task has found that the database has lost transactions. No task starts while this is true. */
+  /**
+   * Whether a task has found that the database has lost transactions. No task starts while this is
+   * true.
+   */
   synchronized boolean isRestored() {
     return isRestored;
   }
@@ -165,7 +176,10 @@ final class Lanes {
     }
   }
 
-  /** The work of a task. It returns an action that reports the result to the scheduler. That action is run later, under this object's lock. */
+  /**
+   * The work of a task. It returns an action that reports the result to the scheduler. That action
+   * is run later, under this object's lock.
+   */
   @FunctionalInterface
   private interface Work {
     Runnable run();
@@ -192,7 +206,9 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      isRestored |= !lane.stop.isRequested(); // Ignore the restore if the lane was asked to stop, because its partition is then read again anyway.
+      isRestored |=
+          !lane.stop.isRequested(); // Ignore the restore if the lane was asked to stop, because its
+      // partition is then read again anyway.
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
     }
@@ -206,7 +222,8 @@ final class Lanes {
     try {
       KeyScheduler.Outcome outcome = lane.runAhead(task);
       return () -> {
-        // Only the lowest unfinished record of a partition can start a wait for a service that is down, so only the success of that record ends the wait.
+        // Only the lowest unfinished record of a partition can start a wait for a service that is
+        // down, so only the success of that record ends the wait.
         if (outcome != KeyScheduler.Outcome.FILTERED && scheduler.isLowestUnfinished(task)) {
           shared.outages().succeeded(List.of(pending.readable()));
         }
@@ -219,7 +236,8 @@ final class Lanes {
 
   private Runnable afterFailure(Task<Pending> task, HandlerFailure failure) {
     Pending pending = task.record();
-    // If this is the lowest unfinished record, its turn comes next, and will log the failure and ask the failure policy. For any other record, both are done here.
+    // If this is the lowest unfinished record, its turn comes next, and will log the failure and
+    // ask the failure policy. For any other record, both are done here.
     boolean isLowest = ask(current -> current.isLowestUnfinished(task));
     Optional<Duration> backoff =
         isLowest ? Optional.empty() : failuresAhead.backoff(pending, failure);
@@ -227,7 +245,10 @@ final class Lanes {
       failuresAhead.log(pending.record, failure);
     }
     return () -> {
-      // If the failure is stored, the record's turn counts it instead of calling the handler. It is not stored for a record that is not yet the lowest, because the cause may have passed by its turn. The exception is a record whose transaction was partly committed, because calling the handler again would repeat the committed part.
+      // If the failure is stored, the record's turn counts it instead of calling the handler. It is
+      // not stored for a record that is not yet the lowest, because the cause may have passed by
+      // its turn. The exception is a record whose transaction was partly committed, because calling
+      // the handler again would repeat the committed part.
       if (isLowest || failure.isPartlyCommitted()) {
         pending.failure = failure;
       }

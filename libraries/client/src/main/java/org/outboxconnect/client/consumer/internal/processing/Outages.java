@@ -20,9 +20,11 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * The partitions whose handler waits for a dependency, such as a service that is down. An outage begins with the first failure that
- * means {@link FailureAction#WAIT}, and ends when the handler next succeeds in that partition.
- * A partition waits for at most {@code maxWait}. If an outage lasts that long, the records that were in the topic during it do not wait in a later outage, so no record is delayed by {@code maxWait} twice. Thread-safe.
+ * The partitions whose handler waits for a dependency, such as a service that is down. An outage
+ * begins with the first failure that means {@link FailureAction#WAIT}, and ends when the handler
+ * next succeeds in that partition. A partition waits for at most {@code maxWait}. If an outage
+ * lasts that long, the records that were in the topic during it do not wait in a later outage, so
+ * no record is delayed by {@code maxWait} twice. Thread-safe.
  */
 final class Outages {
 
@@ -87,7 +89,8 @@ final class Outages {
   }
 
   /**
-   * Records the end of the partition's log if the partition has an outage. For a partition without an outage, {@code end} is not called.
+   * Records the end of the partition's log if the partition has an outage. For a partition without
+   * an outage, {@code end} is not called.
    */
   void noteLogEnd(TopicPartition partition, LongSupplier end) {
     outages.computeIfPresent(

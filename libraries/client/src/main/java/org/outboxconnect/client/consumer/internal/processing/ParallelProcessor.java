@@ -30,7 +30,12 @@ import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 import org.outboxconnect.client.consumer.internal.tables.ProgressTable.Progress;
 
 /**
- * Processes the keys of each partition in parallel. Processing a batch does not call the handler. It only hands the records to the thread pool in {@link Lanes}, and advances {@code inbox_progress} over the records of earlier batches that have finished. A partition is <em>open</em> once the {@link KeyScheduler} tracks it. Its <em>checkpoint</em> is an offset that {@code inbox_progress} is known to have reached. Its <em>in-flight mark</em> is the range of offsets in that table that are being processed, which reveals a crash to the next process.
+ * Processes the keys of each partition in parallel. Processing a batch does not call the handler.
+ * It only hands the records to the thread pool in {@link Lanes}, and advances {@code
+ * inbox_progress} over the records of earlier batches that have finished. A partition is
+ * <em>open</em> once the {@link KeyScheduler} tracks it. Its <em>checkpoint</em> is an offset that
+ * {@code inbox_progress} is known to have reached. Its <em>in-flight mark</em> is the range of
+ * offsets in that table that are being processed, which reveals a crash to the next process.
  */
 final class ParallelProcessor implements Processor {
 
@@ -51,7 +56,10 @@ final class ParallelProcessor implements Processor {
   private volatile long fullWarningDueAt = System.nanoTime();
   private long checkDueAt = System.nanoTime();
 
-  /** The committable offsets that the last batch has reported. They are kept in order to notice when a thread of the pool has advanced {@code inbox_progress} itself. */
+  /**
+   * The committable offsets that the last batch has reported. They are kept in order to notice when
+   * a thread of the pool has advanced {@code inbox_progress} itself.
+   */
   private volatile Map<TopicPartition, Long> reported = Map.of();
 
   ParallelProcessor(Shared shared, ConsumerDatabase database, DeadLetterTopic topic) {
@@ -94,7 +102,8 @@ final class ParallelProcessor implements Processor {
   /**
    * Advances {@code inbox_progress} over finished records, and returns whether there were any.
    *
-   * @throws Restored if the inbox has lost the row of one of those records, or {@code inbox_progress} is below a checkpoint
+   * @throws Restored if the inbox has lost the row of one of those records, or {@code
+   *     inbox_progress} is below a checkpoint
    */
   private boolean pass(List<Pass<Pending>> passes) {
     if (passes.isEmpty()) {
@@ -114,7 +123,10 @@ final class ParallelProcessor implements Processor {
           rows.require(tables.connection(), own);
           tables.progress().finish(ends, partition -> checkpoints.getOrDefault(partition, 0L));
         });
-    // Inbox rows in a tenant's database cannot be checked in the transaction above, so they are checked afterwards. That is safe if both databases share a server: a failover that undoes such a row after this check also undoes the new checkpoint, which was committed later than the row.
+    // Inbox rows in a tenant's database cannot be checked in the transaction above, so they are
+    // checked afterwards. That is safe if both databases share a server: a failover that undoes
+    // such a row after this check also undoes the new checkpoint, which was committed later than
+    // the row.
     rows.requireInContexts(ofTenants);
     lanes.change(scheduler -> passes.forEach(scheduler::passed));
     return true;
@@ -167,7 +179,10 @@ final class ParallelProcessor implements Processor {
     }
   }
 
-  /** Throws {@link Restored} if the poll begins before the next expected offset, as happens when a broker has truncated its log. All records in the scheduler are then dropped and read again. */
+  /**
+   * Throws {@link Restored} if the poll begins before the next expected offset, as happens when a
+   * broker has truncated its log. All records in the scheduler are then dropped and read again.
+   */
   private static void requireContinuous(@Nullable Standing standing, Range polled) {
     if (standing != null && polled.first() < standing.position()) {
       throw new Restored();
@@ -179,7 +194,11 @@ final class ParallelProcessor implements Processor {
       Tables tables, Batch batch, List<Received> records, Map<TopicPartition, Standing> open)
       throws SQLException {
     Map<TopicPartition, Range> ranges = batch.assignedRanges();
-    // A crash is detected by an overlap between these ranges and the stored in-flight marks. An open partition gets an empty range, because this run wrote its mark, which therefore says nothing about a crash. The range of a partition that is not open yet is extended by the read-ahead limit, so that it reaches the stored mark. That mark can begin far beyond the committed offset, because offsets are committed only after inbox_progress has advanced.
+    // A crash is detected by an overlap between these ranges and the stored in-flight marks. An
+    // open partition gets an empty range, because this run wrote its mark, which therefore says
+    // nothing about a crash. The range of a partition that is not open yet is extended by the
+    // read-ahead limit, so that it reaches the stored mark. That mark can begin far beyond the
+    // committed offset, because offsets are committed only after inbox_progress has advanced.
     ranges.replaceAll(
         (partition, range) ->
             open.containsKey(partition) || range.first() == range.end()
@@ -288,7 +307,9 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {
-    lanes.stop(partitions); // Stop the tasks again, because the previous batch can have started a redrive since drain() was called.
+    lanes.stop(
+        partitions); // Stop the tasks again, because the previous batch can have started a redrive
+    // since drain() was called.
     lanes.awaitIdle(partitions, deadline);
     try {
       pass(

@@ -20,7 +20,10 @@ import org.outboxconnect.client.consumer.internal.Range;
 
 /**
  * The records of one partition that have been read, and that {@code inbox_progress} has not passed
- * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. The table has <em>passed</em> a record when its offset for the partition is beyond that record. A record runs either <em>ahead</em>, while earlier records of the partition may be unfinished, or in its <em>turn</em>, when the table has passed all of them. Not thread-safe.
+ * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. The table has
+ * <em>passed</em> a record when its offset for the partition is beyond that record. A record runs
+ * either <em>ahead</em>, while earlier records of the partition may be unfinished, or in its
+ * <em>turn</em>, when the table has passed all of them. Not thread-safe.
  *
  * @param <R> the type of the records, whose content this class never inspects
  */
@@ -31,7 +34,10 @@ final class PartitionWindow<R> {
   private enum State {
     /** The record may run ahead as soon as the earlier records of its key have finished. */
     QUEUED,
-    /** The record waits for its turn. If it has failed while running ahead, it may also be retried ahead before its turn comes. */
+    /**
+     * The record waits for its turn. If it has failed while running ahead, it may also be retried
+     * ahead before its turn comes.
+     */
     NEEDS_TURN,
     RUNNING,
     FINISHED
@@ -63,7 +69,9 @@ final class PartitionWindow<R> {
     final Deque<Entry<R>> unfinished = new ArrayDeque<>();
 
     /**
-     * The key's last applied record in this window, and the duplicates after it. If the inbox still has their rows, no restore of the database has undone the key's earlier records. A duplicate alone proves nothing about earlier records, because its row can be older than theirs.
+     * The key's last applied record in this window, and the duplicates after it. If the inbox still
+     * has their rows, no restore of the database has undone the key's earlier records. A duplicate
+     * alone proves nothing about earlier records, because its row can be older than theirs.
      */
     final Deque<R> predecessors = new ArrayDeque<>();
   }
@@ -90,10 +98,16 @@ final class PartitionWindow<R> {
   /** The state of each key. All records without a key share the map key null. */
   private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
 
-  /** The keys that have got a dead letter since {@link #beginLookup}. The database query for the dead letters of newly polled records can have missed those. */
+  /**
+   * The keys that have got a dead letter since {@link #beginLookup}. The database query for the
+   * dead letters of newly polled records can have missed those.
+   */
   private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
 
-  /** The offsets of the <em>interrupted</em> records, which may have been running when a process crashed. */
+  /**
+   * The offsets of the <em>interrupted</em> records, which may have been running when a process
+   * crashed.
+   */
   private Range interrupted;
 
   private long checkpoint;
@@ -155,7 +169,9 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * The offset up to which the partition's next owner has to count each attempt before it calls the handler, so that a crash counts too. This applies to the interrupted records, and to a record that is waiting for its next attempt. Returns 0 if there is no such record.
+   * The offset up to which the partition's next owner has to count each attempt before it calls the
+   * handler, so that a crash counts too. This applies to the interrupted records, and to a record
+   * that is waiting for its next attempt. Returns 0 if there is no such record.
    */
   long countedTo() {
     Entry<R> lowest = rest.peekFirst();
@@ -256,7 +272,8 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Notes that a turn has applied or dead-lettered the lowest record, and has advanced {@code inbox_progress}.
+   * Notes that a turn has applied or dead-lettered the lowest record, and has advanced {@code
+   * inbox_progress}.
    *
    * @param holdsKey whether it is a dead letter for which the later records of its key wait
    */
@@ -264,7 +281,8 @@ final class PartitionWindow<R> {
     Key<R> key = keyOf(entry);
     if (holdsKey) {
       newlyParkedKeys.add(entry.key);
-      // Only the key's next record has to wait for a turn. If it becomes a dead letter too, this method does the same for the record after it.
+      // Only the key's next record has to wait for a turn. If it becomes a dead letter too, this
+      // method does the same for the record after it.
       key.unfinished.stream().skip(1).findFirst().ifPresent(next -> next.state = State.NEEDS_TURN);
     }
     finish(entry, key);
@@ -298,7 +316,9 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      interrupted = NO_INTERRUPTION; // The last interrupted record has run and failed without a crash, so records need not run alone any more.
+      interrupted =
+          NO_INTERRUPTION; // The last interrupted record has run and failed without a crash, so
+      // records need not run alone any more.
     }
   }
 

@@ -9,7 +9,9 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * The partitions that are paused until their first record is retried. Pausing the partition replaces a sleep of the processing thread during the backoff, which would make the other partitions wait too. Thread-safe.
+ * The partitions that are paused until their first record is retried. Pausing the partition
+ * replaces a sleep of the processing thread during the backoff, which would make the other
+ * partitions wait too. Thread-safe.
  */
 final class Pauses {
 

@@ -27,7 +27,10 @@ interface Processor {
   /** How long a partition has to stay paused; zero if it may be read. */
   Duration pauseOf(TopicPartition partition);
 
-  /** Whether the processor needs another batch, even one without records, to report progress or a failure. */
+  /**
+   * Whether the processor needs another batch, even one without records, to report progress or a
+   * failure.
+   */
   default boolean wantsBatch() {
     return false;
   }
@@ -46,7 +49,8 @@ interface Processor {
   }
 
   /**
-   * Waits for the records that are still running in partitions that were passed to {@link #drain}, and writes the final progress of those partitions into the batch.
+   * Waits for the records that are still running in partitions that were passed to {@link #drain},
+   * and writes the final progress of those partitions into the batch.
    *
    * @param deadline when to stop waiting, by {@link System#nanoTime}
    */

@@ -23,13 +23,17 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
-/** Applies, retries or dead-letters single records, as {@link RetryPolicy} decides. Not thread-safe. */
+/**
+ * Applies, retries or dead-letters single records, as {@link RetryPolicy} decides. Not thread-safe.
+ */
 final class RecordProcessor {
 
   private static final Logger LOG = System.getLogger(RecordProcessor.class.getName());
 
   /**
-   * The longest backoff that the worker sleeps through. For a longer backoff, the partition is paused instead. For such a short backoff, pausing the partition and fetching its records again would delay the other partitions more than the sleep does.
+   * The longest backoff that the worker sleeps through. For a longer backoff, the partition is
+   * paused instead. For such a short backoff, pausing the partition and fetching its records again
+   * would delay the other partitions more than the sleep does.
    */
   private static final Duration MAX_SLEEP = Duration.ofMillis(10);
 
@@ -58,21 +62,30 @@ final class RecordProcessor {
     this.policy = new RetryPolicy(settings.attempts(), settings.backoff());
   }
 
-  /** When an attempt is counted. Counting it before the handler runs costs an extra transaction, but also counts an attempt that crashes the process. */
+  /**
+   * When an attempt is counted. Counting it before the handler runs costs an extra transaction, but
+   * also counts an attempt that crashes the process.
+   */
   enum Counting {
     ON_FAILURE,
     BEFORE_ATTEMPT,
-    /** Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This is for a record that was the only one being processed during that crash. */
+    /**
+     * Like {@link #BEFORE_ATTEMPT}, but also counts the last crash as an attempt. This is for a
+     * record that was the only one being processed during that crash.
+     */
     INCLUDING_LAST_CRASH
   }
 
   /**
    * Retries one record until it is applied or dead-lettered.
    *
-   * @param earlier the failure of a first attempt that has already run, but has not been counted yet; null if there is none
+   * @param earlier the failure of a first attempt that has already run, but has not been counted
+   *     yet; null if there is none
    * @param first how the first attempt is counted; retries are always counted before they run
-   * @param finish statements to run in the transaction that applies, dead-letters or skips the record
-   * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next attempt
+   * @param finish statements to run in the transaction that applies, dead-letters or skips the
+   *     record
+   * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next
+   *     attempt
    */
   void process(
       Received record,
@@ -162,7 +175,8 @@ final class RecordProcessor {
     RetryState stored = database.query(tables -> tables.attempts().start(record, crashes));
     try {
       if (policy.decide(record, parked, stored) instanceof RetryPolicy.Reject reject) {
-        parked.add(record); // Dead-letter the record without calling the handler, because earlier processes have used up its attempts.
+        parked.add(record); // Dead-letter the record without calling the handler, because earlier
+        // processes have used up its attempts.
         deadLetter(List.of(reject.letter()), null, finish);
       } else {
         applyOrPostpone(

@@ -34,7 +34,10 @@ final class RecordTransactions {
 
     void check(Connection connection, int newRecords) throws SQLException;
 
-    /** Runs at the start of the transaction, before the inbox insert. It is for a check whose result would be wrong once the records' own rows have been inserted. */
+    /**
+     * Runs at the start of the transaction, before the inbox insert. It is for a check whose result
+     * would be wrong once the records' own rows have been inserted.
+     */
     default void checkBeforeInsert(Connection connection) throws SQLException {}
   }
 
@@ -43,7 +46,8 @@ final class RecordTransactions {
    *
    * @param accepted the records that the filter has accepted, which now have an inbox row
    * @param calls how many of those were new, and were given to the handler
-   * @param isInOwnDatabase false if the application's {@code MessageContext} has selected another database or schema
+   * @param isInOwnDatabase false if the application's {@code MessageContext} has selected another
+   *     database or schema
    */
   record Applied(
       List<Received.WithMessage> accepted,
@@ -52,7 +56,10 @@ final class RecordTransactions {
       boolean isInOwnDatabase) {}
 
   /**
-   * Applies all of the records or none, in one transaction with {@code finish}. If the application's {@code MessageContext} has selected a tenant's database, {@code finish} runs afterwards, in a second transaction in the consumer's own database. After a crash between the two transactions, the tenant's inbox recognizes the redelivered record as a duplicate.
+   * Applies all of the records or none, in one transaction with {@code finish}. If the
+   * application's {@code MessageContext} has selected a tenant's database, {@code finish} runs
+   * afterwards, in a second transaction in the consumer's own database. After a crash between the
+   * two transactions, the tenant's inbox recognizes the redelivered record as a duplicate.
    */
   Applied apply(List<Received.WithMessage> records, Guard guard, ConsumerDatabase.Write finish)
       throws HandlerFailure {
@@ -75,8 +82,10 @@ final class RecordTransactions {
   /**
    * Commits the records, and reports them to the application's listener.
    *
-   * @param inside runs last in the transaction, if the transaction is in the consumer's own database
-   * @param afterTenant runs in a second transaction, if the first was in a tenant's database; null if nothing has to run
+   * @param inside runs last in the transaction, if the transaction is in the consumer's own
+   *     database
+   * @param afterTenant runs in a second transaction, if the first was in a tenant's database; null
+   *     if nothing has to run
    */
   private Applied commit(
       List<Received.WithMessage> records,
@@ -124,7 +133,8 @@ final class RecordTransactions {
       database.clock().handle(connection, records);
     } finally {
       handlerTime = Duration.ofNanos(System.nanoTime() - start);
-      // Clear a leftover interrupt. It is not from a shutdown, because a shutdown requests the stop before it interrupts.
+      // Clear a leftover interrupt. It is not from a shutdown, because a shutdown requests the stop
+      // before it interrupts.
       if (!stop.isRequested()) {
         Thread.interrupted();
       }

@@ -25,7 +25,11 @@ import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterReader;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.internal.Backend;
 
-/** Reads the dead-letter topic, and calls the handler again for the records that still have a row in {@code inbox_parked}. An instance performs one such redrive, either for the application or for {@link RequestedRetries}. */
+/**
+ * Reads the dead-letter topic, and calls the handler again for the records that still have a row in
+ * {@code inbox_parked}. An instance performs one such redrive, either for the application or for
+ * {@link RequestedRetries}.
+ */
 public final class Redrive {
 
   private static final Logger LOG = System.getLogger(Redrive.class.getName());
@@ -102,7 +106,9 @@ public final class Redrive {
     } catch (HandlerFailure failure) {
       if (failure.reason() instanceof InterruptedException
           || Thread.currentThread().isInterrupted()) {
-        Thread.currentThread().interrupt(); // An interrupt ends the whole redrive, and does not count as a failure of this record.
+        Thread.currentThread()
+            .interrupt(); // An interrupt ends the whole redrive, and does not count as a failure of
+        // this record.
         throw new Stopped();
       }
       countFailure(record, failure);
@@ -118,7 +124,8 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    // Check the record's row in inbox_parked in a separate transaction. In the handler's transaction, this query would fix the snapshot before the handler runs.
+    // Check the record's row in inbox_parked in a separate transaction. In the handler's
+    // transaction, this query would fix the snapshot before the handler runs.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -132,7 +139,10 @@ public final class Redrive {
               }
               return result;
             });
-    if (settings.context() != null) { // Delete the row in a separate transaction, because the application's MessageContext may have directed the handler's transaction to a tenant's database.
+    if (settings.context()
+        != null) { // Delete the row in a separate transaction, because the application's
+      // MessageContext may have directed the handler's transaction to a tenant's
+      // database.
       database.execute(tables -> deleteRow(tables, record));
     }
     rejected.forEach(unhandled::report);

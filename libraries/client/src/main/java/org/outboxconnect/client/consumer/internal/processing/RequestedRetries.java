@@ -13,8 +13,10 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * Redrives the dead letters that an operator has requested, and all dead letters on a schedule if one is configured. It runs on the {@link Worker}'s thread between batches. When keys are processed in parallel, it runs on a thread of {@link Lanes} instead, at a time when no record can become a dead letter. Only {@link #isDue} is
- * thread-safe.
+ * Redrives the dead letters that an operator has requested, and all dead letters on a schedule if
+ * one is configured. It runs on the {@link Worker}'s thread between batches. When keys are
+ * processed in parallel, it runs on a thread of {@link Lanes} instead, at a time when no record can
+ * become a dead letter. Only {@link #isDue} is thread-safe.
  */
 final class RequestedRetries {
 
@@ -37,7 +39,10 @@ final class RequestedRetries {
     return System.nanoTime() - dueAt >= 0;
   }
 
-  /** Redrives those dead letters of these partitions whose retry has been requested, or is due on the schedule. */
+  /**
+   * Redrives those dead letters of these partitions whose retry has been requested, or is due on
+   * the schedule.
+   */
   void run(Set<TopicPartition> partitions) {
     stop.check();
     Duration interval = settings.failures().redriveInterval();
@@ -49,7 +54,8 @@ final class RequestedRetries {
         redrive(claimed, partitions);
       }
     } catch (InboxConsumerException failure) {
-      // Only log the failure, because it does not affect new records. For example, the consumer may lack the READ privilege on the dead-letter topic.
+      // Only log the failure, because it does not affect new records. For example, the consumer may
+      // lack the READ privilege on the dead-letter topic.
       LOG.log(Level.WARNING, "Cannot retry the requested dead letters: {0}", failure.getMessage());
     }
     dueAt = System.nanoTime() + INTERVAL.toNanos();
@@ -73,7 +79,9 @@ final class RequestedRetries {
       LOG.log(
           Level.INFO, "Inbox consumer [{0}] retried dead letters: {1}", settings.name(), result);
     } catch (Stopped stopped) {
-      Thread.interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler, and must not prevent the cleanup below.
+      Thread
+          .interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler, and
+      // must not prevent the cleanup below.
       database.execute(tables -> tables.retries().postpone(partitions));
       throw stopped;
     } finally {

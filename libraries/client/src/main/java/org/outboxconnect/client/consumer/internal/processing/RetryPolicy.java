@@ -47,7 +47,9 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Returns how many attempts to count for a record that was the only one being processed during a crash. This is 1, or 0 if only one attempt is allowed. The crash alone must not use up all attempts, because the process may have been killed from outside.
+   * Returns how many attempts to count for a record that was the only one being processed during a
+   * crash. This is 1, or 0 if only one attempt is allowed. The crash alone must not use up all
+   * attempts, because the process may have been killed from outside.
    */
   int attemptsForCrash() {
     return Math.min(1, maxAttempts - 1);
@@ -60,7 +62,8 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
    */
   static boolean isTransient(Exception failure, FailureCounts counts) {
     if (failure.getCause() instanceof HandlerClock.HandlerTimeoutException) {
-      return false; // A timeout of the handler is never transient, even if the connection is broken, because the consumer itself may have aborted that connection.
+      return false; // A timeout of the handler is never transient, even if the connection is
+      // broken, because the consumer itself may have aborted that connection.
     }
     if (isBreak(failure)) {
       return counts.breaks() <= MAX_BREAKS;
@@ -71,7 +74,10 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Whether the connection broke in the handler, or the handler exceeded a limit of its database session, such as the number of locks. Such a failure is treated as transient only a few times. If it happens every time, the handler is the cause, because in an outage, connections break before the handler gets them.
+   * Whether the connection broke in the handler, or the handler exceeded a limit of its database
+   * session, such as the number of locks. Such a failure is treated as transient only a few times.
+   * If it happens every time, the handler is the cause, because in an outage, connections break
+   * before the handler gets them.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler

@@ -32,7 +32,8 @@ public final class Tracing {
   }
 
   /**
-   * Uses {@code GlobalOpenTelemetry} once it is set. It never calls {@code get()} before that, because such a call would make the application's later {@code set()} fail.
+   * Uses {@code GlobalOpenTelemetry} once it is set. It never calls {@code get()} before that,
+   * because such a call would make the application's later {@code set()} fail.
    */
   public static Tracing global() {
     try {
@@ -56,7 +57,8 @@ public final class Tracing {
    * Wraps the handler in spans. It looks for a tracer once per transaction, and calls {@code
    * otherwise} if there is none.
    */
-  @SuppressWarnings("try") // The try block does not use the scope variable, which exists only to be closed.
+  @SuppressWarnings(
+      "try") // The try block does not use the scope variable, which exists only to be closed.
   public Settings.Handler wrap(MessageHandler handler, Settings.Handler otherwise) {
     return (connection, records) -> {
       TracerProvider provider = source.get().getTracerProvider();
@@ -110,7 +112,9 @@ public final class Tracing {
 
   private static final class Headers implements TextMapGetter<InboxMessage> {
     @Override
-    @SuppressWarnings("deprecation") // This method is deprecated, but older versions of OpenTelemetry's API call it.
+    @SuppressWarnings(
+        "deprecation") // This method is deprecated, but older versions of OpenTelemetry's API call
+    // it.
     public Iterable<String> keys(InboxMessage message) {
       return message.headers().keySet();
     }

@@ -13,7 +13,10 @@ final class TransactionSize {
 
   private static final Duration TARGET = Duration.ofMillis(100);
 
-  /** The largest factor by which a transaction's size can exceed that of the previous one. Growth is limited because one fast call of the handler does not show that the next calls will be fast. */
+  /**
+   * The largest factor by which a transaction's size can exceed that of the previous one. Growth is
+   * limited because one fast call of the handler does not show that the next calls will be fast.
+   */
   private static final int MAX_GROWTH = 4;
 
   /** The factor by which a transaction may have more calls than were planned. */
@@ -41,7 +44,10 @@ final class TransactionSize {
     return false;
   }
 
-  /** Adjusts the size of the next transaction to the handler's speed in a transaction that has committed. */
+  /**
+   * Adjusts the size of the next transaction to the handler's speed in a transaction that has
+   * committed.
+   */
   void committed(int transactionRecords, int handlerCalls, Duration handlerTime) {
     long fitting = MAX_RECORDS;
     if (handlerCalls > 0) {

@@ -73,13 +73,17 @@ public final class Worker implements AutoCloseable {
     if (!processor.drain(leaving)) {
       return Optional.empty();
     }
-    stop.request(); // Request a stop, so that the current batch does not retry a failed transaction.
+    stop.request(); // Request a stop, so that the current batch does not retry a failed
+    // transaction.
     Batch last = Batch.empty();
     executor.execute(() -> run(last, () -> processor.handOver(last, leaving, deadline)));
     return Optional.of(last);
   }
 
-  /** The partitions whose records of earlier batches are still running. This includes partitions that the consumer has lost in a rebalance. */
+  /**
+   * The partitions whose records of earlier batches are still running. This includes partitions
+   * that the consumer has lost in a rebalance.
+   */
   public Set<TopicPartition> busyPartitions() {
     return processor.busyPartitions();
   }
@@ -89,7 +93,8 @@ public final class Worker implements AutoCloseable {
     try {
       work.run();
     } catch (Stopped e) {
-      // This is not a failure. The batch has recorded which records are finished, and the others are polled again.
+      // This is not a failure. The batch has recorded which records are finished, and the others
+      // are polled again.
     } catch (Throwable failure) {
       reason = failure;
     } finally {
@@ -104,13 +109,16 @@ public final class Worker implements AutoCloseable {
 
   /** Cancels the statements of the handler's calls, and interrupts their threads. */
   public void interrupt() {
-    // Cancel the statements before interrupting. In the other order, the cancellation could hit the cleanup statements that follow the interrupt.
+    // Cancel the statements before interrupting. In the other order, the cancellation could hit the
+    // cleanup statements that follow the interrupt.
     databases().forEach(ConsumerDatabase::cancel);
     boolean isAnyLaneBusy = false;
     for (Lane lane : processor.lanes()) {
       isAnyLaneBusy |= interrupt(lane.thread);
     }
-    // A lane calls the handler on another thread when keys run in parallel. While a lane is busy, the worker's thread is not interrupted, because it only waits for the lanes and then reports their offsets.
+    // A lane calls the handler on another thread when keys run in parallel. While a lane is busy,
+    // the worker's thread is not interrupted, because it only waits for the lanes and then reports
+    // their offsets.
     if (!isAnyLaneBusy) {
       interrupt(thread);
     }
@@ -159,7 +167,10 @@ public final class Worker implements AutoCloseable {
     return processor.patience();
   }
 
-  /** Supplies the end of a partition's log, so that {@link Outages} knows which records were delayed while the handler waited for a dependency, that is, a service that was down. */
+  /**
+   * Supplies the end of a partition's log, so that {@link Outages} knows which records were delayed
+   * while the handler waited for a dependency, that is, a service that was down.
+   */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
     shared.outages().noteLogEnd(partition, end);
   }

@@ -23,7 +23,10 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.InterruptException;
 
-/** Reads from Kafka the settings and offsets that decide whether old inbox rows can be pruned safely. Not thread-safe. */
+/**
+ * Reads from Kafka the settings and offsets that decide whether old inbox rows can be pruned
+ * safely. Not thread-safe.
+ */
 final class KafkaFacts {
 
   private static final String CHECK_INTERVAL = "log.retention.check.interval.ms";
@@ -55,7 +58,8 @@ final class KafkaFacts {
   /**
    * A group's offsets in all partitions of a topic.
    *
-   * @param youngFrom the timestamp from which a record is too recent to be affected by pruning. The result has the offset of the first such record in each partition
+   * @param youngFrom the timestamp from which a record is too recent to be affected by pruning. The
+   *     result has the offset of the first such record in each partition
    */
   List<PartitionOffsets> partitions(String group, String topic, Instant youngFrom) {
     List<TopicPartition> partitions =
@@ -111,7 +115,10 @@ final class KafkaFacts {
     return committed;
   }
 
-  /** The settings of any one broker; empty if access is denied, as it is by some providers of managed Kafka. */
+  /**
+   * The settings of any one broker; empty if access is denied, as it is by some providers of
+   * managed Kafka.
+   */
   private Map<String, String> brokerSettings() {
     String any = answer(admin.describeCluster().nodes()).iterator().next().idString();
     try {
@@ -125,7 +132,8 @@ final class KafkaFacts {
     ConfigResource resource = new ConfigResource(type, name);
     Config config = of(resource, answer(admin.describeConfigs(List.of(resource)).all()));
     return config.entries().stream()
-        .filter(entry -> entry.value() != null) // Kafka returns null as the value of a secret setting.
+        .filter(
+            entry -> entry.value() != null) // Kafka returns null as the value of a secret setting.
         .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
   }
 

@@ -8,7 +8,8 @@ import java.util.Locale;
  * A parsed {@code auto.offset.reset}.
  *
  * @param everything whether a group without offsets starts at the first record of the log
- * @param reach if {@code everything} is false, the maximum age of the existing records that such a group reads; zero if it reads none of them
+ * @param reach if {@code everything} is false, the maximum age of the existing records that such a
+ *     group reads; zero if it reads none of them
  */
 public record OffsetReset(boolean everything, Duration reach) {
 

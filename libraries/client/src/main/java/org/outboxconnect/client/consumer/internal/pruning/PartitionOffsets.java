@@ -5,7 +5,8 @@ import java.util.OptionalLong;
 /**
  * A group's offsets in a partition whose log runs from {@code start} to {@code end}.
  *
- * @param firstYoung the offset of the first <em>young</em> record, which means a record that was appended after the messages to prune were handled
+ * @param firstYoung the offset of the first <em>young</em> record, which means a record that was
+ *     appended after the messages to prune were handled
  */
 record PartitionOffsets(
     int partition, long start, long end, OptionalLong committed, OptionalLong firstYoung) {

@@ -16,10 +16,17 @@ import org.outboxconnect.client.consumer.PruneReason;
 import org.outboxconnect.client.consumer.PruneReason.Kind;
 import org.outboxconnect.client.consumer.internal.KafkaSettings;
 
-/** Checks whether old inbox rows can be pruned safely. It reads the topics' retention settings and the groups' offsets from Kafka, and lets {@link Redelivery} decide whether a pruned message could be delivered again. */
+/**
+ * Checks whether old inbox rows can be pruned safely. It reads the topics' retention settings and
+ * the groups' offsets from Kafka, and lets {@link Redelivery} decide whether a pruned message could
+ * be delivered again.
+ */
 public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, PruneTerms terms) {
 
-  /** Returns the reasons against deleting the inbox rows that are older than {@code cutoff}. {@code consumers} names all consumers that have rows in the inbox. */
+  /**
+   * Returns the reasons against deleting the inbox rows that are older than {@code cutoff}. {@code
+   * consumers} names all consumers that have rows in the inbox.
+   */
   public List<PruneReason> reasons(Collection<String> consumers, Instant cutoff) {
     List<PruneReason> reasons = new ArrayList<>();
     List<String> named = sources.stream().map(InboxSource::consumer).distinct().toList();
@@ -50,7 +57,10 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       reasons.add(unreadable("", "", "the cluster", e));
     } finally {
       if (admin != null) {
-        admin.close(Duration.ZERO); // Close without waiting, because the answer to every request has already been awaited.
+        admin.close(
+            Duration
+                .ZERO); // Close without waiting, because the answer to every request has already
+        // been awaited.
       }
     }
     return List.copyOf(reasons);
@@ -63,7 +73,8 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       List<PartitionOffsets> partitions = List.of();
       Optional<Duration> ahead = settings.ahead();
       if (ahead.isPresent() && !terms.covers(settings.life())) {
-        // Compute the timestamp from which a record was certainly appended after the cutoff. A timestamp can be up to "ahead" later than the append, and the clocks can differ by the
+        // Compute the timestamp from which a record was certainly appended after the cutoff. A
+        // timestamp can be up to "ahead" later than the append, and the clocks can differ by the
         // margin.
         Instant youngFrom = cutoff.plus(ahead.get()).plus(terms.margin());
         partitions = facts.partitions(source.group(), topic, youngFrom);

@@ -7,7 +7,10 @@ import java.util.Optional;
 public record PruneTerms(
     Duration keep, Duration margin, boolean offsetsSetBackAccepted, boolean offsetsExpireAccepted) {
 
-  /** The longest time for which a Kafka record may stay in its topic without outliving its inbox row. This is {@code keep}, the time for which inbox rows are kept, minus the safety margin. */
+  /**
+   * The longest time for which a Kafka record may stay in its topic without outliving its inbox
+   * row. This is {@code keep}, the time for which inbox rows are kept, minus the safety margin.
+   */
   Duration longestLife() {
     return keep.minus(margin);
   }

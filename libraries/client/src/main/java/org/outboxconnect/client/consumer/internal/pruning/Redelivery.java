@@ -12,14 +12,18 @@ import org.outboxconnect.client.consumer.PruneReason.Kind;
 /**
  * Decides whether a pruned message could be redelivered.
  *
- * <p>A record is handled after its append. So if {@code keep}, the time for which inbox rows are kept, is at least the record's {@link TopicSettings#life life} in the topic plus the pruner's safety margin, the record has left the log when its ID is pruned,
- * whatever happens to the offsets.
+ * <p>A record is handled after its append. So if {@code keep}, the time for which inbox rows are
+ * kept, is at least the record's {@link TopicSettings#life life} in the topic plus the pruner's
+ * safety margin, the record has left the log when its ID is pruned, whatever happens to the
+ * offsets.
  *
- * <p>If records can live longer than that, the group's offsets decide. A record before the committed offset is redelivered only if the
- * offsets are reset or expire. A record from that offset on is certainly delivered, and may have
- * been handled by a consumer that crashed before its offset commit. So the committed offset must
- * not be before the first record whose timestamp is at least the cutoff plus {@code
- * message.timestamp.after.max.ms} plus the margin. The cutoff is the time before which inbox rows are deleted. */
+ * <p>If records can live longer than that, the group's offsets decide. A record before the
+ * committed offset is redelivered only if the offsets are reset or expire. A record from that
+ * offset on is certainly delivered, and may have been handled by a consumer that crashed before its
+ * offset commit. So the committed offset must not be before the first record whose timestamp is at
+ * least the cutoff plus {@code message.timestamp.after.max.ms} plus the margin. The cutoff is the
+ * time before which inbox rows are deleted.
+ */
 final class Redelivery {
 
   private final InboxSource source;
@@ -43,7 +47,8 @@ final class Redelivery {
   }
 
   /**
-   * Checks the group's offsets. If records stay in the topic for longer than their inbox rows are kept, only the offsets prevent a pruned message from being redelivered.
+   * Checks the group's offsets. If records stay in the topic for longer than their inbox rows are
+   * kept, only the offsets prevent a pruned message from being redelivered.
    */
   private void checkOffsets() {
     Optional<Duration> ahead = topic.settings().ahead();

@@ -6,7 +6,8 @@ import java.util.Optional;
 /**
  * A topic's retention and a group's offsets in it.
  *
- * @param partitions the group's offsets in each partition; empty if the topic's settings alone decide whether inbox rows can be pruned
+ * @param partitions the group's offsets in each partition; empty if the topic's settings alone
+ *     decide whether inbox rows can be pruned
  * @param offsetsRetention the brokers' {@code offsets.retention.minutes}, if it can be read
  */
 record TopicFacts(

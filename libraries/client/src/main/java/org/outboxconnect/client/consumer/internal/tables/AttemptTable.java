@@ -14,11 +14,14 @@ public interface AttemptTable {
   /**
    * Counts an attempt before it runs, so that a crash counts too. Returns the state before it.
    *
-   * @param crashes the number of earlier attempts that ended in a crash without being counted. It is used only if the record has no row yet
+   * @param crashes the number of earlier attempts that ended in a crash without being counted. It
+   *     is used only if the record has no row yet
    */
   RetryState start(Received record, int crashes) throws SQLException;
 
-  /** Records how an attempt failed. If the record has no row yet, the attempt counts as its first. */
+  /**
+   * Records how an attempt failed. If the record has no row yet, the attempt counts as its first.
+   */
   RetryState fail(Received record, String error) throws SQLException;
 
   /** Undoes {@link #start}. */

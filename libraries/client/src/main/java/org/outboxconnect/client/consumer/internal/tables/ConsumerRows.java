@@ -12,7 +12,9 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Names and keys of one consumer's rows.
  *
- * @param run a random number that identifies this run of the consumer in {@code inbox_progress}. On PostgreSQL it is the first half of the UUID in column {@code run}. The second half is the {@link ProgressTable#fingerprint} of the batch's first message in that partition
+ * @param run a random number that identifies this run of the consumer in {@code inbox_progress}. On
+ *     PostgreSQL it is the first half of the UUID in column {@code run}. The second half is the
+ *     {@link ProgressTable#fingerprint} of the batch's first message in that partition
  */
 record ConsumerRows(String consumer, InboxSchema schema, KeyPolicy policy, long run) {
 

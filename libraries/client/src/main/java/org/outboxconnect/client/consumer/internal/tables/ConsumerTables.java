@@ -24,7 +24,10 @@ public final class ConsumerTables {
       ParkedTable parked,
       RetryRequests retries) {}
 
-  /** Creates the accessor for one run of a consumer or redrive, with a random number that identifies the run. It creates nothing in the database. */
+  /**
+   * Creates the accessor for one run of a consumer or redrive, with a random number that identifies
+   * the run. It creates nothing in the database.
+   */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
     rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());
   }

@@ -38,7 +38,10 @@ public final class ParkedRecords {
     redelivered.add(letter);
   }
 
-  /** Notes that the key has a dead letter at this position, so that later records of the key wait. Unlike {@link #add}, it does not mark the record at that position as a dead letter. */
+  /**
+   * Notes that the key has a dead letter at this position, so that later records of the key wait.
+   * Unlike {@link #add}, it does not mark the record at that position as a dead letter.
+   */
   void addKey(RecordPosition position, @Nullable String key) {
     if (key != null && policy == KeyPolicy.WAIT) {
       byKey.computeIfAbsent(new Key(position.topic(), key), any -> new ArrayList<>()).add(position);

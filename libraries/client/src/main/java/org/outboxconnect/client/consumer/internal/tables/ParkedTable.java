@@ -30,7 +30,8 @@ public abstract class ParkedTable {
   }
 
   /**
-   * A row of the table. The reason is null if the row was read only to find the first dead letter of its key. Only the position and the key of such a row are set.
+   * A row of the table. The reason is null if the row was read only to find the first dead letter
+   * of its key. Only the position and the key of such a row are set.
    */
   record Row(
       RecordPosition position,
@@ -40,17 +41,24 @@ public abstract class ParkedTable {
       @Nullable String error,
       int attempts) {}
 
-  /** Returns all rows in the offset ranges. For the key of each record in {@code ofKeys}, it also returns the first row in each partition. */
+  /**
+   * Returns all rows in the offset ranges. For the key of each record in {@code ofKeys}, it also
+   * returns the first row in each partition.
+   */
   abstract List<Row> rows(List<Received> ofKeys, Map<TopicPartition, Range> ranges)
       throws SQLException;
 
   /**
-   * Moves the rows of a deleted topic to negative offsets, because the recreated topic reuses their offsets. It moves the row at this position, the rows at higher offsets, and the rows that were dead-lettered before it.
+   * Moves the rows of a deleted topic to negative offsets, because the recreated topic reuses their
+   * offsets. It moves the row at this position, the rows at higher offsets, and the rows that were
+   * dead-lettered before it.
    */
   abstract void move(RecordPosition stale) throws SQLException;
 
   /**
-   * Finds out which of these records are already dead letters, and which of their keys have a dead letter. A row that has the offset of one of the records, but belongs to another message, was left by a deleted topic. It is moved out of the way with {@link #move}.
+   * Finds out which of these records are already dead letters, and which of their keys have a dead
+   * letter. A row that has the offset of one of the records, but belongs to another message, was
+   * left by a deleted topic. It is moved out of the way with {@link #move}.
    */
   public ParkedRecords find(List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
@@ -68,7 +76,8 @@ public abstract class ParkedTable {
                 || Objects.equals(record.formerMessageId(), row.messageId))) {
           DeadLetterReason reason = DeadLetterReason.valueOf(row.reason.toUpperCase(Locale.ROOT));
           parked.addRedelivered(
-              // An unreadable record has no ID to match, so the row may belong to another record. Take the reason from the record instead of the row.
+              // An unreadable record has no ID to match, so the row may belong to another record.
+              // Take the reason from the record instead of the row.
               record instanceof Received.Unreadable
                   ? DeadLetter.untried(record)
                   : new DeadLetter(record, reason, row.error, row.attempts));

@@ -13,7 +13,8 @@ import org.outboxconnect.contract.internal.Queries;
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
-  // Counts an attempt. The count must survive a crash of the consumer's process, but need not survive a crash of the database server, so the commit
+  // Counts an attempt. The count must survive a crash of the consumer's process, but need not
+  // survive a crash of the database server, so the commit
   // is asynchronous.
   private static final String START =
       """
@@ -47,7 +48,8 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
       UPDATE inbox_attempt SET attempts = attempts - 1, error = ?
       WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ? AND attempts > 1""";
 
-  // Deletes the record's row, and the rows of other messages that had this offset before the topic was recreated.
+  // Deletes the record's row, and the rows of other messages that had this offset before the topic
+  // was recreated.
   private static final String DELETE =
       """
       DELETE FROM inbox_attempt

@@ -32,7 +32,9 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
-   * A WITH clause that finds the first row of each given topic and key in each partition, with one index lookup for each. It uses range conditions and ORDER BY to force that plan. With equality conditions, the planner would choose a sequential scan if one key fills the table.
+   * A WITH clause that finds the first row of each given topic and key in each partition, with one
+   * index lookup for each. It uses range conditions and ORDER BY to force that plan. With equality
+   * conditions, the planner would choose a sequential scan if one key fills the table.
    */
   private static final String WITH_FIRSTS =
       """
@@ -50,7 +52,9 @@ final class PostgresParkedTable extends ParkedTable {
       """;
 
   /**
-   * Finds the first row of each key, and all rows in the batch's ranges. {@code OFFSET 0} forces a primary key lookup for each range. Without it, the planner would turn the subquery into a join, which would read all rows of each Kafka partition.
+   * Finds the first row of each key, and all rows in the batch's ranges. {@code OFFSET 0} forces a
+   * primary key lookup for each range. Without it, the planner would turn the subquery into a join,
+   * which would read all rows of each Kafka partition.
    */
   private static final String FIND =
       WITH_FIRSTS
@@ -79,8 +83,9 @@ final class PostgresParkedTable extends ParkedTable {
 
   /**
    * Locks a record's row. It matches the message ID too, because a recreated topic has other
-   * records at the same offsets. Each recreation of the topic can move rows to another range of negative offsets, called a generation, so the statement looks in all of these ranges; see {@link
-   * MovedOffsets}.
+   * records at the same offsets. Each recreation of the topic can move rows to another range of
+   * negative offsets, called a generation, so the statement looks in all of these ranges; see
+   * {@link MovedOffsets}.
    */
   private static final String LOCK =
       """
@@ -101,7 +106,8 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.FIRST_GENERATION, MovedOffsets.GENERATION);
 
   /**
-   * Finds out whether a key has an earlier row. It also searches other partitions, because a key can have rows in two partitions after partitions were added to the topic.
+   * Finds out whether a key has an earlier row. It also searches other partitions, because a key
+   * can have rows in two partitions after partitions were added to the topic.
    */
   private static final String EARLIER =
       WITH_FIRSTS

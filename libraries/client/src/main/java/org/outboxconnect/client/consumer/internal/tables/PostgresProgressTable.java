@@ -17,7 +17,12 @@ import org.outboxconnect.client.internal.PostgresBackend;
 record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements ProgressTable {
 
   /**
-   * Returns the rows as they were, and marks the batch as in flight by storing its offset range. If the batch overlaps a batch that a crash has interrupted, its records are processed individually, and {@code inbox_attempt} tracks which record is in flight. In that case the interrupted partitions keep their rows, and the other partitions get an empty range. The mark must survive a crash of the consumer's process, but need not survive a crash of the database server, so the commit is asynchronous.
+   * Returns the rows as they were, and marks the batch as in flight by storing its offset range. If
+   * the batch overlaps a batch that a crash has interrupted, its records are processed
+   * individually, and {@code inbox_attempt} tracks which record is in flight. In that case the
+   * interrupted partitions keep their rows, and the other partitions get an empty range. The mark
+   * must survive a crash of the consumer's process, but need not survive a crash of the database
+   * server, so the commit is asynchronous.
    */
   private static final String BEGIN =
       """
@@ -41,7 +46,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
         EXISTS (SELECT FROM inbox_parked)
       FROM previous""";
 
-  // Advances finished_to of each partition. The UPDATE always writes a row, so the commit waits for a WAL flush even if every record was a duplicate.
+  // Advances finished_to of each partition. The UPDATE always writes a row, so the commit waits for
+  // a WAL flush even if every record was a duplicate.
   private static final String FINISH =
       """
       UPDATE inbox_progress AS known
@@ -74,7 +80,8 @@ record PostgresProgressTable(PostgresSql sql, ConsumerRows rows) implements Prog
   private static final String REACHED =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic <> ? AND partition = ? AND finished_to >= ?";
 
-  // Finds the row that this run of the consumer has written for a partition. At SERIALIZABLE it deliberately finds nothing, because reading the table would
+  // Finds the row that this run of the consumer has written for a partition. At SERIALIZABLE it
+  // deliberately finds nothing, because reading the table would
   // make the transactions of all partitions conflict.
   private static final String OWN =
       "SELECT 1 FROM inbox_progress WHERE consumer = ? AND topic = ? AND partition = ? AND run BETWEEN ?::uuid AND ?::uuid AND current_setting('transaction_isolation') <> 'serializable'";

@@ -29,7 +29,11 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
               .formatted(MovedOffsets.GENERATION);
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are requested, because including earlier rows could cause an endless loop. If a key has more rows than one redrive can claim, and it keeps failing, each redrive would request again the rows that the previous one had tried.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is
+   * claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are
+   * requested, because including earlier rows could cause an endless loop. If a key has more rows
+   * than one redrive can claim, and it keeps failing, each redrive would request again the rows
+   * that the previous one had tried.
    */
   private static final String REQUEST_WAITING =
       """

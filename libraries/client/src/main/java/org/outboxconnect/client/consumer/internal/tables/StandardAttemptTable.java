@@ -44,7 +44,8 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
     for (Received record : records) {
       String from = " FROM " + rows.table("attempt") + RECORD;
       List<?> key = rows.key(record.position());
-      // Check first, because deleting a missing row would make InnoDB lock the gap in the index, which blocks other inserts.
+      // Check first, because deleting a missing row would make InnoDB lock the gap in the index,
+      // which blocks other inserts.
       if (sql.number("SELECT attempts" + from, key).isPresent()) {
         sql.update("DELETE" + from, key);
       }
@@ -70,7 +71,8 @@ record StandardAttemptTable(Sql sql, ConsumerRows rows) implements AttemptTable 
   }
 
   /**
-   * Inserts or updates the record's row. The insert comes first, because updating a missing row would make InnoDB lock the gap in the index, which blocks other inserts.
+   * Inserts or updates the record's row. The insert comes first, because updating a missing row
+   * would make InnoDB lock the gap in the index, which blocks other inserts.
    */
   private void write(Received record, RetryState state) throws SQLException {
     List<?> values =

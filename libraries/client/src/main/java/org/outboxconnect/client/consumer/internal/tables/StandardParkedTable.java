@@ -158,7 +158,8 @@ final class StandardParkedTable extends ParkedTable {
   }
 
   /**
-   * Whether the record's key has an earlier row. It also searches other partitions, because a key can have rows in two partitions after partitions were added to the topic.
+   * Whether the record's key has an earlier row. It also searches other partitions, because a key
+   * can have rows in two partitions after partitions were added to the topic.
    */
   @Override
   public boolean hasEarlier(Received record, RecordPosition row) throws SQLException {

@@ -27,7 +27,10 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * Marks the batch as in flight, and returns the previous state. If the batch overlaps a batch that a crash has interrupted, its records are processed individually, and {@code inbox_attempt} tracks which record is in flight. In that case the interrupted partitions keep their rows, and the other partitions get an empty range.
+   * Marks the batch as in flight, and returns the previous state. If the batch overlaps a batch
+   * that a crash has interrupted, its records are processed individually, and {@code inbox_attempt}
+   * tracks which record is in flight. In that case the interrupted partitions keep their rows, and
+   * the other partitions get an empty range.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
@@ -86,7 +89,8 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
           "INSERT INTO %s (finished_to, started_to, run, fingerprint, consumer, topic, partition_number) VALUES (?, ?, ?, ?, ?, ?, ?)"
               .formatted(table()),
           values)) {
-        // Another instance of the consumer has inserted the row first. Report that as a conflict, so that the transaction is retried.
+        // Another instance of the consumer has inserted the row first. Report that as a conflict,
+        // so that the transaction is retried.
         throw new SQLException(
             "Another instance has the same partition", SqlFailure.CONFLICT.sqlState());
       }
@@ -111,7 +115,8 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // If nothing was updated, look for the row: a driver may not count a row that already has these
+      // If nothing was updated, look for the row: a driver may not count a row that already has
+      // these
       // values.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"

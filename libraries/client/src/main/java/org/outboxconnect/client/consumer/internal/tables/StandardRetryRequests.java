@@ -38,7 +38,11 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
   }
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are requested, because including earlier rows could cause an endless loop. If a key has more rows than one redrive can claim, and it keeps failing, each redrive would request again the rows that the previous one had tried.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is
+   * claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are
+   * requested, because including earlier rows could cause an endless loop. If a key has more rows
+   * than one redrive can claim, and it keeps failing, each redrive would request again the rows
+   * that the previous one had tried.
    */
   private void requestWaiting(Collection<TopicPartition> partitions) throws SQLException {
     for (List<Object> first :
@@ -93,7 +97,8 @@ record StandardRetryRequests(Sql sql, ConsumerRows rows) implements RetryRequest
 
   @Override
   public void finish(Collection<TopicPartition> partitions) throws SQLException {
-    // Count first. Usually no row is marked as running, and an UPDATE that finds no row would make InnoDB lock gaps in the index.
+    // Count first. Usually no row is marked as running, and an UPDATE that finds no row would make
+    // InnoDB lock gaps in the index.
     if (running(partitions) > 0) {
       change(partitions, "retry = 'running'", null);
     }

@@ -23,7 +23,9 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
- * A client for the REST API of one Kafka Connect cluster. It uses the worker that answered last, and fails over to the next worker if that worker is unreachable or reports a server error. Not thread-safe.
+ * A client for the REST API of one Kafka Connect cluster. It uses the worker that answered last,
+ * and fails over to the next worker if that worker is unreachable or reports a server error. Not
+ * thread-safe.
  *
  * <p>Redirects are not followed: workers forward requests among themselves, and a response must not
  * be able to send the password elsewhere.
@@ -36,7 +38,10 @@ public final class RestClient {
    */
   private static final long MAX_POLL_BYTES = 4L << 20;
 
-  /** The maximum size of a response to a request from a command-line tool. It can be larger than the limit for polls, because such a tool runs with the JVM's default heap. */
+  /**
+   * The maximum size of a response to a request from a command-line tool. It can be larger than the
+   * limit for polls, because such a tool runs with the JVM's default heap.
+   */
   private static final long MAX_COMMAND_BYTES = 256L << 20;
 
   private final HttpClient http;
@@ -128,7 +133,8 @@ public final class RestClient {
   }
 
   /**
-   * The URL of the worker that answered last. It contains no login, because the configuration does not allow a login in a worker's URL.
+   * The URL of the worker that answered last. It contains no login, because the configuration does
+   * not allow a login in a worker's URL.
    */
   public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");
@@ -160,7 +166,8 @@ public final class RestClient {
     CompletableFuture<HttpResponse<byte[]>> pending =
         http.sendAsync(request, head -> new LimitedBody(maxBytes));
     try {
-      // Apply the deadline here, because HttpClient's own timeout covers only the response's headers.
+      // Apply the deadline here, because HttpClient's own timeout covers only the response's
+      // headers.
       return Reading.known(pending.get(time.nanos(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException late) {
       return Reading.unknown(Reason.TIMED_OUT, "timed out");

@@ -17,7 +17,8 @@ import org.outboxconnect.contract.internal.TopicNaming;
 /**
  * What the settings of a connector mean, with the defaults of its class.
  *
- * @param settings the connector's settings. They may contain secrets, and references to config providers, which only a Kafka Connect worker can resolve
+ * @param settings the connector's settings. They may contain secrets, and references to config
+ *     providers, which only a Kafka Connect worker can resolve
  */
 public record ConnectorModel(Map<String, String> settings) {
 
@@ -148,7 +149,8 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether it has {@code OutboxInterceptor}, which lets its tasks query Kafka with the identity of their producer.
+   * Whether it has {@code OutboxInterceptor}, which lets its tasks query Kafka with the identity of
+   * their producer.
    */
   public boolean hasOutboxInterceptor() {
     return setting("producer.override.interceptor.classes", "").contains("OutboxInterceptor");
@@ -169,7 +171,11 @@ public record ConnectorModel(Map<String, String> settings) {
     return transforms().stream().filter(smt -> smt.type().equals(type)).findFirst();
   }
 
-  /** Returns the full key of a setting that both the polling connector and the guard have. The guard is the SMT {@code OutboxGuard}, which validates events. If the connector has that SMT, the key has the SMT's prefix. */
+  /**
+   * Returns the full key of a setting that both the polling connector and the guard have. The guard
+   * is the SMT {@code OutboxGuard}, which validates events. If the connector has that SMT, the key
+   * has the SMT's prefix.
+   */
   public String ruleKey(String name) {
     return transform("OutboxGuard").map(guard -> guard.key(name)).orElse(name);
   }
@@ -206,7 +212,10 @@ public record ConnectorModel(Map<String, String> settings) {
     }
   }
 
-  /** What the SMT {@code OutboxGuard} does with an invalid event: {@code fail}, {@code quarantine} or {@code park}. */
+  /**
+   * What the SMT {@code OutboxGuard} does with an invalid event: {@code fail}, {@code quarantine}
+   * or {@code park}.
+   */
   public String onViolation() {
     return transform("OutboxGuard")
         .map(guard -> guard.setting("on.violation", "fail"))
@@ -218,7 +227,10 @@ public record ConnectorModel(Map<String, String> settings) {
     return onViolation().equals("park");
   }
 
-  /** Why a connector that reads a slot cannot use the policy {@code park}, as a clause for a message; empty if it can use that policy. */
+  /**
+   * Why a connector that reads a slot cannot use the policy {@code park}, as a clause for a
+   * message; empty if it can use that policy.
+   */
   public Optional<String> parkingObstacle() {
     return new Routing(this).parkingObstacle();
   }
@@ -228,7 +240,10 @@ public record ConnectorModel(Map<String, String> settings) {
     return new Routing(this).hasOnlyKnownSmts();
   }
 
-  /** Whether the settings ensure that each record reaches Kafka with the topic and the value that {@code OutboxGuard} assumes when it validates the event. */
+  /**
+   * Whether the settings ensure that each record reaches Kafka with the topic and the value that
+   * {@code OutboxGuard} assumes when it validates the event.
+   */
   public boolean isPredictable() {
     return new Routing(this).isPredictable();
   }
@@ -249,8 +264,9 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Returns the key of the Debezium include or exclude list that filters out this name, if any. An include list wins over an exclude
-   * list. A list that only the worker can resolve, or that Debezium rejects, leaves out nothing.
+   * Returns the key of the Debezium include or exclude list that filters out this name, if any. An
+   * include list wins over an exclude list. A list that only the worker can resolve, or that
+   * Debezium rejects, leaves out nothing.
    *
    * @param level {@code schema}, {@code table} or {@code message.prefix}
    */
@@ -277,9 +293,11 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Whether the connector resumes from a stored offset. Not every stored offset applies, because Connect also keeps the offsets that were stored under an earlier {@code topic.prefix}.
+   * Whether the connector resumes from a stored offset. Not every stored offset applies, because
+   * Connect also keeps the offsets that were stored under an earlier {@code topic.prefix}.
    *
-   * @param server the value of {@code server} in the offset's source partition, which is the {@code topic.prefix} under which the offset was stored
+   * @param server the value of {@code server} in the offset's source partition, which is the {@code
+   *     topic.prefix} under which the offset was stored
    * @param offsets how many offsets the connector has
    */
   public boolean resumesFrom(@Nullable String server, int offsets) {

@@ -39,7 +39,10 @@ public record Plugin(ConnectorModel connector, String list, String alias) {
     return new Plugin(connector, "predicates", setting("predicate", ""));
   }
 
-  /** Returns the settings that Kafka Connect passes to the plugin's {@code configure} method. Settings that refer to a config provider are omitted. */
+  /**
+   * Returns the settings that Kafka Connect passes to the plugin's {@code configure} method.
+   * Settings that refer to a config provider are omitted.
+   */
   public Map<String, String> settings() {
     Map<String, String> own = new TreeMap<>();
     connector

@@ -41,7 +41,9 @@ record Routing(ConnectorModel connector) {
   }
 
   /**
-   * Whether the SMT's type or settings show that it chooses topics or partitions. This check misses a rerouting SMT whose class name does not show that, but the running task detects such an SMT too.
+   * Whether the SMT's type or settings show that it chooses topics or partitions. This check misses
+   * a rerouting SMT whose class name does not show that, but the running task detects such an SMT
+   * too.
    */
   private static boolean reroutes(Plugin smt) {
     return smt.type().equals(Plugin.ROUTER)

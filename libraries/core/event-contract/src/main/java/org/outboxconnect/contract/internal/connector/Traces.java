@@ -21,7 +21,10 @@ public final class Traces {
   private Traces() {}
 
   /**
-   * Returns the cause of the failure on one line; empty if the trace has none. It prefers a message of Outbox Connect, which it recognizes by its hint. The second choice is a message that is known to be harmless, and the last choice is the class name of the innermost exception. Other messages are never returned, because they can quote a payload or a secret.
+   * Returns the cause of the failure on one line; empty if the trace has none. It prefers a message
+   * of Outbox Connect, which it recognizes by its hint. The second choice is a message that is
+   * known to be harmless, and the last choice is the class name of the innermost exception. Other
+   * messages are never returned, because they can quote a payload or a secret.
    */
   public static String cause(String trace) {
     List<String> lines =

@@ -1,5 +1,6 @@
 /**
- * Interprets the settings and stack traces of Kafka Connect's connectors, for the plugin, outboxctl and the monitor. Not public API.
+ * Interprets the settings and stack traces of Kafka Connect's connectors, for the plugin, outboxctl
+ * and the monitor. Not public API.
  */
 @NullMarked
 package org.outboxconnect.contract.internal.connector;

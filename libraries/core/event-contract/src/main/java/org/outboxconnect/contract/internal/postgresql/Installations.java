@@ -1,11 +1,15 @@
 package org.outboxconnect.contract.internal.postgresql;
 
 /**
- * Finds the schema of an outbox, and distinguishes it from a schema in which a user's own objects have the same names as those of Outbox Connect.
+ * Finds the schema of an outbox, and distinguishes it from a schema in which a user's own objects
+ * have the same names as those of Outbox Connect.
  */
 public final class Installations {
 
-  /** The schema that the documentation recommends for an installation. Tools look there if they find no installation on the search path. */
+  /**
+   * The schema that the documentation recommends for an installation. Tools look there if they find
+   * no installation on the search path.
+   */
   public static final String OWN_SCHEMA = "outbox_connect";
 
   /** The SQL that precedes a statement in a hint if the installation's schema is not known. */
@@ -21,7 +25,8 @@ public final class Installations {
   private Installations() {}
 
   /**
-   * Returns a phrase that tells the reader of an error message how to look up one of the installation's roles. The purpose, such as {@code relay}, selects the role.
+   * Returns a phrase that tells the reader of an error message how to look up one of the
+   * installation's roles. The purpose, such as {@code relay}, selects the role.
    */
   public static String role(String purpose) {
     return "the role that `%sSELECT outbox_role('%s')` returns"

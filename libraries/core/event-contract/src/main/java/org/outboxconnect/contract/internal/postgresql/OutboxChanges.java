@@ -20,7 +20,12 @@ public final class OutboxChanges {
   private static final int MAX_PREFIX = 200; // longer than the message prefix of any outbox
 
   /**
-   * Tests whether a table is an adopted table, or an archive of one. An adopted table is an application's own table with a trigger that forwards each insert to an outbox, so its events arrive through that outbox. An archive is a table with the same event columns, but without the outbox's column {@code position}. It is recognized only if the publication covers all tables. Such a publication has no column lists, so the changes of an outbox include its column {@code position}, while those of an archive do not.
+   * Tests whether a table is an adopted table, or an archive of one. An adopted table is an
+   * application's own table with a trigger that forwards each insert to an outbox, so its events
+   * arrive through that outbox. An archive is a table with the same event columns, but without the
+   * outbox's column {@code position}. It is recognized only if the publication covers all tables.
+   * Such a publication has no column lists, so the changes of an outbox include its column {@code
+   * position}, while those of an archive do not.
    */
   private static final String ADOPTED =
       """
@@ -33,7 +38,8 @@ public final class OutboxChanges {
   private OutboxChanges() {}
 
   /**
-   * Whether the rows of a table that no registry lists can be events. This is possible because the slot can still hold the rows of an outbox that was renamed, replaced or dropped.
+   * Whether the rows of a table that no registry lists can be events. This is possible because the
+   * slot can still hold the rows of an outbox that was renamed, replaced or dropped.
    */
   public static boolean mayBeOutbox(
       Connection database,
@@ -59,14 +65,17 @@ public final class OutboxChanges {
   }
 
   /**
-   * Whether a logical decoding message with this prefix is meant for an outbox. This ignores case, as Debezium's lists of prefixes
-   * do.
+   * Whether a logical decoding message with this prefix is meant for an outbox. This ignores case,
+   * as Debezium's lists of prefixes do.
    */
   public static boolean isMeantForOutbox(String prefix) {
     return prefix.regionMatches(true, 0, PREFIX, 0, PREFIX.length());
   }
 
-  /** Shortens a message's prefix to the part that decides which outbox the message belongs to. Any role can write a message with a very long prefix. */
+  /**
+   * Shortens a message's prefix to the part that decides which outbox the message belongs to. Any
+   * role can write a message with a very long prefix.
+   */
   public static String significantPart(String prefix) {
     return prefix.substring(0, Math.min(prefix.length(), MAX_PREFIX));
   }

@@ -14,7 +14,10 @@ import org.outboxconnect.contract.internal.Queries;
 public final class SessionSettings {
 
   /**
-   * The FROM clause of the statement with which a relay registers. It passes the relay's {@code explicit.topics}, its only parameter, to the registration function in a transaction-local setting. An earlier schema version ignores that setting. A relay of an earlier release omits this clause, and so declares no topics.
+   * The FROM clause of the statement with which a relay registers. It passes the relay's {@code
+   * explicit.topics}, its only parameter, to the registration function in a transaction-local
+   * setting. An earlier schema version ignores that setting. A relay of an earlier release omits
+   * this clause, and so declares no topics.
    */
   public static final String DECLARE_TOPICS =
       "pg_catalog.set_config('outbox.explicit_topics', ?, true)";
@@ -22,7 +25,9 @@ public final class SessionSettings {
   private static final String SINCE_17 = "transaction_timeout";
 
   /**
-   * The settings of every connection: READ COMMITTED, and no timeout that could end the work. The timeouts matter for a replication connection too, because its WAL sender opens a transaction of its own to decode each transaction.
+   * The settings of every connection: READ COMMITTED, and no timeout that could end the work. The
+   * timeouts matter for a replication connection too, because its WAL sender opens a transaction of
+   * its own to decode each transaction.
    */
   public static final SessionSettings BASE =
       new SessionSettings(Map.of())
@@ -33,7 +38,8 @@ public final class SessionSettings {
           .with("default_transaction_isolation", "read committed");
 
   /**
-   * The settings for a relay's own bookkeeping. These commits do not wait for a synchronous standby, so that a failed standby cannot stop the relay.
+   * The settings for a relay's own bookkeeping. These commits do not wait for a synchronous
+   * standby, so that a failed standby cannot stop the relay.
    */
   public static final SessionSettings BOOKKEEPING =
       BASE.with("search_path", "pg_catalog")
@@ -67,9 +73,12 @@ public final class SessionSettings {
   }
 
   /**
-   * Applies the settings that the connection's startup options have not set. Behind a connection pooler it applies no settings, because they would stay in a server session that an application uses next.
+   * Applies the settings that the connection's startup options have not set. Behind a connection
+   * pooler it applies no settings, because they would stay in a server session that an application
+   * uses next.
    *
-   * @param announcedPid the process ID that the driver received at login. A pooler invents this ID, so a mismatch with the backend's real ID reveals the pooler
+   * @param announcedPid the process ID that the driver received at login. A pooler invents this ID,
+   *     so a mismatch with the backend's real ID reveals the pooler
    */
   public void applyUnlessPooled(Connection connection, int announcedPid) throws SQLException {
     run(

@@ -13,7 +13,10 @@ import java.util.Optional;
  */
 record AgentSettings(ApiCopy api, Object global) {
 
-  /** The names under which the agent's instrumentation of Kafka can be configured. The first name whose {@code enabled} setting is present decides whether that instrumentation is on. */
+  /**
+   * The names under which the agent's instrumentation of Kafka can be configured. The first name
+   * whose {@code enabled} setting is present decides whether that instrumentation is on.
+   */
   private static final List<String> KAFKA = List.of("kafka-clients", "kafka-clients-0.11", "kafka");
 
   /** Whether the agent adds headers to the records of a {@code KafkaProducer}. */

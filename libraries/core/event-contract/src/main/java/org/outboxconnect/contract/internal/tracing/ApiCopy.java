@@ -7,7 +7,8 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives reflective access to the classes of one copy of OpenTelemetry's API. A JVM can have two copies: the application's, and a renamed copy in OpenTelemetry's Java agent.
+ * Gives reflective access to the classes of one copy of OpenTelemetry's API. A JVM can have two
+ * copies: the application's, and a renamed copy in OpenTelemetry's Java agent.
  *
  * @param prefix what precedes {@code api.} and {@code context.} in their names
  */

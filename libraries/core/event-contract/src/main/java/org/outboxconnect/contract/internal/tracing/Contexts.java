@@ -11,8 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between record headers and OpenTelemetry's contexts. An instance works with one {@link ApiCopy}, which is either the application's copy of OpenTelemetry's API or the Java agent's. Thread-safe. Its
- * methods throw {@link IllegalStateException} if that API fails.
+ * Converts between record headers and OpenTelemetry's contexts. An instance works with one {@link
+ * ApiCopy}, which is either the application's copy of OpenTelemetry's API or the Java agent's.
+ * Thread-safe. Its methods throw {@link IllegalStateException} if that API fails.
  */
 public final class Contexts {
 
@@ -24,7 +25,9 @@ public final class Contexts {
   }
 
   /**
-   * The headers that a propagator has injected. The map is wrapped in this record because the proxy that fills it receives its arguments as plain objects. A cast to a generic map would be unchecked.
+   * The headers that a propagator has injected. The map is wrapped in this record because the proxy
+   * that fills it receives its arguments as plain objects. A cast to a generic map would be
+   * unchecked.
    */
   private record Collected(Map<String, String> headers) {}
 
@@ -66,7 +69,9 @@ public final class Contexts {
   }
 
   /**
-   * Implements the API's {@code TextMapGetter}. Only {@code get(carrier, name)} needs an implementation: the W3C propagators read headers by name, and the default method {@code getAll} calls {@code get}.
+   * Implements the API's {@code TextMapGetter}. Only {@code get(carrier, name)} needs an
+   * implementation: the W3C propagators read headers by name, and the default method {@code getAll}
+   * calls {@code get}.
    */
   private static @Nullable Object get(Object proxy, Method method, Object[] arguments)
       throws Throwable {

@@ -9,7 +9,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 
 /**
- * Gives access to OpenTelemetry's Java agent. An application that runs with the agent needs no tracing dependency. The current trace context is then available only through the agent's own copy of the OpenTelemetry API. Thread-safe.
+ * Gives access to OpenTelemetry's Java agent. An application that runs with the agent needs no
+ * tracing dependency. The current trace context is then available only through the agent's own copy
+ * of the OpenTelemetry API. Thread-safe.
  */
 public final class JavaAgent {
 
@@ -37,7 +39,9 @@ public final class JavaAgent {
   }
 
   /**
-   * Keeps the agent from starting a trace for each statement of our own background work. Do not call the application's code while the returned scope is open, because the spans of that code would be lost.
+   * Keeps the agent from starting a trace for each statement of our own background work. Do not
+   * call the application's code while the returned scope is open, because the spans of that code
+   * would be lost.
    */
   public static Scope untraced() {
     return RUNNING.map(agent -> agent.contexts.makeCurrent(agent.untraced)).orElse(Scope.NONE);
@@ -62,8 +66,8 @@ public final class JavaAgent {
   }
 
   /**
-   * Whether the agent has a working tracer. Finding the agent's classes is not enough, because they are also
-   * present with {@code otel.javaagent.enabled=false}.
+   * Whether the agent has a working tracer. Finding the agent's classes is not enough, because they
+   * are also present with {@code otel.javaagent.enabled=false}.
    */
   private static boolean hasTracer(ApiCopy api, Object global) throws ReflectiveOperationException {
     Object provider = api.type("api.OpenTelemetry").getMethod("getTracerProvider").invoke(global);
@@ -71,7 +75,9 @@ public final class JavaAgent {
   }
 
   /**
-   * Returns a context in which the agent starts no spans. If the agent cannot suppress spans, as in version 2.5.0, it returns the root context instead. The spans are then still created, but they do not join a trace of the application.
+   * Returns a context in which the agent starts no spans. If the agent cannot suppress spans, as in
+   * version 2.5.0, it returns the root context instead. The spans are then still created, but they
+   * do not join a trace of the application.
    */
   private static Object suppressing(ApiCopy api, Contexts contexts)
       throws ReflectiveOperationException {

@@ -6,7 +6,9 @@ import org.outboxconnect.contract.internal.Envelope;
 import org.outboxconnect.contract.internal.PayloadFormat;
 
 /**
- * Passes facts about Kafka's topics from a relay's task to the {@link RowRules}, which can run in an SMT. Connect gives an SMT no access to Kafka or to the task, but runs the SMT on the task's thread, so the facts are passed in a thread-local variable.
+ * Passes facts about Kafka's topics from a relay's task to the {@link RowRules}, which can run in
+ * an SMT. Connect gives an SMT no access to Kafka or to the task, but runs the SMT on the task's
+ * thread, so the facts are passed in a thread-local variable.
  */
 public final class ExistingTopics {
 

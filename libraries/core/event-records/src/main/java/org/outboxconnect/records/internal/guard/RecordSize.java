@@ -11,12 +11,16 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * Computes the size of a record as the string converters write it. The size includes the key, the value, and each header's name and value. It also includes the length prefixes of that name and value, which together take two bytes for a small header. The prefixes are negligible for a few headers, but with a hundred thousand headers they could take the record over the producer's limit.
- * Kafka's fixed overhead per record is not counted.
+ * Computes the size of a record as the string converters write it. The size includes the key, the
+ * value, and each header's name and value. It also includes the length prefixes of that name and
+ * value, which together take two bytes for a small header. The prefixes are negligible for a few
+ * headers, but with a hundred thousand headers they could take the record over the producer's
+ * limit. Kafka's fixed overhead per record is not counted.
  */
 public final class RecordSize {
 
-  private static final int LONGEST_CHARACTER = 3; // most UTF-8 bytes per Java char; a surrogate pair takes 4
+  private static final int LONGEST_CHARACTER =
+      3; // most UTF-8 bytes per Java char; a surrogate pair takes 4
 
   /**
    * An upper bound for the names of the headers that every record has, plus the value of createdAt.
@@ -30,7 +34,9 @@ public final class RecordSize {
    * Nearly all records are far below the limit, and counting bytes is the most expensive step here.
    */
   static boolean isSurelyWithin(long maxBytes, OutboxRow row, PriorHeaders given) {
-    // Estimate the headers by the length of their JSON column, because a header with its length prefixes is never longer than the JSON that it is read from. Count every column except the payload more than once, because the CloudEvents headers can repeat it.
+    // Estimate the headers by the length of their JSON column, because a header with its length
+    // prefixes is never longer than the JSON that it is read from. Count every column except the
+    // payload more than once, because the CloudEvents headers can repeat it.
     long repeatable =
         characters(row, Column.AGGREGATE_ID)
             + characters(row, Column.HEADERS)
@@ -62,7 +68,10 @@ public final class RecordSize {
     return headers.sum(RecordSize::of);
   }
 
-  /** The size of one header. The header {@link PayloadFormat#MARKER} counts as 0, because {@code OutboxConverter} removes it before the record is sent. */
+  /**
+   * The size of one header. The header {@link PayloadFormat#MARKER} counts as 0, because {@code
+   * OutboxConverter} removes it before the record is sent.
+   */
   private static long of(String name, @Nullable Object value) {
     return name.equals(PayloadFormat.MARKER)
         ? 0

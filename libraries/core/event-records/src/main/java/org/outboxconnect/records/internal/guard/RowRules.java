@@ -24,9 +24,9 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * The rules that a row must satisfy so that Debezium's EventRouter, the converters, the producer and the
- * broker accept it. It caches the topics that it has accepted; see {@link TopicNames} for thread
- * safety.
+ * The rules that a row must satisfy so that Debezium's EventRouter, the converters, the producer
+ * and the broker accept it. It caches the topics that it has accepted; see {@link TopicNames} for
+ * thread safety.
  */
 public final class RowRules {
 
@@ -67,7 +67,9 @@ public final class RowRules {
   /**
    * Checks that the listed types and the topic pattern give valid topics.
    *
-   * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a constant name that is unusable, or if the topics of two listed types collide because Kafka treats dots and underscores as equal
+   * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a
+   *     constant name that is unusable, or if the topics of two listed types collide because Kafka
+   *     treats dots and underscores as equal
    */
   public void requireTopics(String typesKey, String patternKey) {
     Map<String, String> typesByName = new HashMap<>();
@@ -154,7 +156,8 @@ public final class RowRules {
     broken = broken == null ? brokenByTexts(row, envelope.format(), envelope.value()) : broken;
     broken = broken == null ? brokenByRecord(row, envelope.format(), envelope, given) : broken;
     Integer partition = envelope.original() == null ? null : envelope.original().partition();
-    // Reject a record that names a partition that its topic lacks. The producer would wait for that partition, and hold up the other events.
+    // Reject a record that names a partition that its topic lacks. The producer would wait for that
+    // partition, and hold up the other events.
     return broken == null
             && partition != null
             && ExistingTopics.lacksPartition(envelope.topic(), partition)
@@ -221,7 +224,10 @@ public final class RowRules {
   }
 
   /**
-   * Describes an aggregate type that is not listed. The message names the topic, because that topic may not have been created yet. The type is quoted only if both it and its topic are short enough. The type's length needs its own check, because a pattern without the type's placeholder gives a valid topic for a type of any length.
+   * Describes an aggregate type that is not listed. The message names the topic, because that topic
+   * may not have been created yet. The type is quoted only if both it and its topic are short
+   * enough. The type's length needs its own check, because a pattern without the type's placeholder
+   * gives a valid topic for a type of any length.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);

@@ -42,7 +42,10 @@ public enum Rule {
     this.hint = hint;
   }
 
-  /** Says how to fix a violation, apart from quarantining the event. Error messages show this text as their hint. */
+  /**
+   * Says how to fix a violation, apart from quarantining the event. Error messages show this text
+   * as their hint.
+   */
   public String hint() {
     return hint;
   }

@@ -16,11 +16,17 @@ import org.outboxconnect.contract.internal.TopicNaming;
 import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
-/** The settings of the {@link RowRules}, which validate each outbox row. Their keys are declared only here. */
+/**
+ * The settings of the {@link RowRules}, which validate each outbox row. Their keys are declared
+ * only here.
+ */
 public final class RuleSettings {
 
   /**
-   * The minimum for the size limit. It is chosen so that a quarantine record, which carries an invalid event to the quarantine topic, always fits. Each of that record's twelve parts either has at most 150 bytes, or can be replaced by a text of at most that size. The name of the broken rule, the reason, and topic names of 249 characters together take less than 1,500 bytes.
+   * The minimum for the size limit. It is chosen so that a quarantine record, which carries an
+   * invalid event to the quarantine topic, always fits. Each of that record's twelve parts either
+   * has at most 150 bytes, or can be replaced by a text of at most that size. The name of the
+   * broken rule, the reason, and topic names of 249 characters together take less than 1,500 bytes.
    */
   public static final int LEAST_BYTES = 4_096;
 

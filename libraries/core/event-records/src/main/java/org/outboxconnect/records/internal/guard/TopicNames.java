@@ -8,9 +8,13 @@ import org.outboxconnect.contract.internal.Topics;
 
 /**
  * Checks a topic name, also against the names that are already in use. The cache of names is
- * bounded: once it is full, new names are checked but not cached. Two names collide if they differ only in dots and underscores. If {@link ExistingTopics} cannot list Kafka's topics, this class misses a collision with a topic from before the task's start. Kafka then refuses the new topic, which fails the task.
+ * bounded: once it is full, new names are checked but not cached. Two names collide if they differ
+ * only in dots and underscores. If {@link ExistingTopics} cannot list Kafka's topics, this class
+ * misses a collision with a topic from before the task's start. Kafka then refuses the new topic,
+ * which fails the task.
  *
- * <p>Thread-safe, unless two colliding names are first seen at the same moment. That cannot happen in a task, which has only one thread.
+ * <p>Thread-safe, unless two colliding names are first seen at the same moment. That cannot happen
+ * in a task, which has only one thread.
  */
 final class TopicNames {
 
@@ -24,7 +28,10 @@ final class TopicNames {
     this.reserved = reserved;
   }
 
-  /** Returns the topic that {@link #keep} has cached for this aggregate type, or null if none is cached. */
+  /**
+   * Returns the topic that {@link #keep} has cached for this aggregate type, or null if none is
+   * cached.
+   */
   @Nullable String keptFor(String aggregateType) {
     return topicsByType.get(aggregateType);
   }
@@ -56,7 +63,11 @@ final class TopicNames {
         : null;
   }
 
-  /** Returns the topic in use whose name collides with the given name, so that Kafka cannot create the given topic. Returns null if there is no collision. This method can block, because it may ask Kafka for its topics. */
+  /**
+   * Returns the topic in use whose name collides with the given name, so that Kafka cannot create
+   * the given topic. Returns null if there is no collision. This method can block, because it may
+   * ask Kafka for its topics.
+   */
   @Nullable String rivalOf(String topic) {
     String other = topicsByMetricName.get(Topics.metricName(topic));
     if (other == null) {

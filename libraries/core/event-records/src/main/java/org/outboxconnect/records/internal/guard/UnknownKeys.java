@@ -16,7 +16,11 @@ import org.outboxconnect.contract.internal.Nearest;
  */
 public final class UnknownKeys {
 
-  /** Connect's own keys, which it passes to a plugin along with the plugin's settings. {@code predicate} and {@code negate} are not listed, because Connect removes them before it passes the settings. */
+  /**
+   * Connect's own keys, which it passes to a plugin along with the plugin's settings. {@code
+   * predicate} and {@code negate} are not listed, because Connect removes them before it passes the
+   * settings.
+   */
   private static final Set<String> FROM_CONNECT = Set.of("type", "plugin.version");
 
   private UnknownKeys() {}
@@ -24,7 +28,8 @@ public final class UnknownKeys {
   /**
    * Compares what is set with what is declared.
    *
-   * @throws ConfigException if a key is neither declared nor handed over by Connect; the message names all such keys, but never their values
+   * @throws ConfigException if a key is neither declared nor handed over by Connect; the message
+   *     names all such keys, but never their values
    */
   public static void refuse(String plugin, ConfigDef declared, Map<String, ?> settings) {
     SortedMap<String, String> hints = hints(declared, settings.keySet());

@@ -13,7 +13,10 @@ public final class CloudEvents {
 
   public static final String PREFIX = "ce_";
 
-  /** The header for the attribute {@code source}. {@code OutboxCdcSource} also sets it to tell the SMT {@code OutboxGuard} that the CloudEvents headers count towards the record's size. */
+  /**
+   * The header for the attribute {@code source}. {@code OutboxCdcSource} also sets it to tell the
+   * SMT {@code OutboxGuard} that the CloudEvents headers count towards the record's size.
+   */
   public static final String SOURCE = "ce_source";
 
   /** An upper bound for the bytes of all header names, the source and the fixed values. */
@@ -52,7 +55,9 @@ public final class CloudEvents {
     texts.put("ce_specversion", "1.0");
     texts.put(SOURCE, source);
     texts.put("ce_subject", aggregateId);
-    // Take ce_id from the header eventId, which stays the same when an event is sent again. The header id is not used, because it can hold an ID from an application's own (adopted) outbox table, and such an ID is not unique across outboxes.
+    // Take ce_id from the header eventId, which stays the same when an event is sent again. The
+    // header id is not used, because it can hold an ID from an application's own (adopted) outbox
+    // table, and such an ID is not unique across outboxes.
     copy(texts, HeaderNames.EVENT_ID, "ce_id");
     copy(texts, HeaderNames.EVENT_TYPE, "ce_type");
     copy(texts, HeaderNames.CREATED_AT, "ce_time");
@@ -79,7 +84,8 @@ public final class CloudEvents {
    */
   private static boolean isAttribute(String name, String text) {
     return switch (name) {
-      case "", "data", "datacontenttype" -> false; // The record's value and the header content-type carry these.
+      case "", "data", "datacontenttype" ->
+          false; // The record's value and the header content-type carry these.
       case "time" -> isTime(text);
       case "dataschema" -> isUri(text) && URI.create(text).isAbsolute();
       default -> name.chars().allMatch(c -> (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'));

@@ -13,10 +13,13 @@ import org.outboxconnect.contract.internal.HeaderNames;
 /**
  * Selects the headers that are sent. The keys of these settings are declared only here.
  *
- * @param included the members of the JSON column {@code headers} that are sent, by the header names under which they go out; empty means all
- * @param excluded the members that are dropped, named in the same way, whatever {@code included} says
+ * @param included the members of the JSON column {@code headers} that are sent, by the header names
+ *     under which they go out; empty means all
+ * @param excluded the members that are dropped, named in the same way, whatever {@code included}
+ *     says
  * @param createdAt whether the header createdAt is written
- * @param cloudEventsSource the value of the CloudEvents attribute {@code source}; if it is empty, no CloudEvents headers are written
+ * @param cloudEventsSource the value of the CloudEvents attribute {@code source}; if it is empty,
+ *     no CloudEvents headers are written
  */
 public record HeaderSelection(
     Set<String> included, Set<String> excluded, boolean createdAt, String cloudEventsSource) {
@@ -82,7 +85,8 @@ public record HeaderSelection(
             CREATED_AT_CONFIG,
             ConfigDef.Type.BOOLEAN,
             false,
-            // Type.BOOLEAN already checks the value. This validator only supplies the text that lists the valid values.
+            // Type.BOOLEAN already checks the value. This validator only supplies the text that
+            // lists the valid values.
             LambdaValidator.with((key, value) -> {}, () -> "true, false"),
             Importance.LOW,
             CREATED_AT_DOC,
@@ -141,7 +145,8 @@ public record HeaderSelection(
   }
 
   /**
-   * Returns this selection with the CloudEvents source that the CDC connector's task has put in the record's header {@code ce_source}. Without that header, the selection is unchanged.
+   * Returns this selection with the CloudEvents source that the CDC connector's task has put in the
+   * record's header {@code ce_source}. Without that header, the selection is unchanged.
    */
   public HeaderSelection withSourceIn(PriorHeaders given) {
     return given.last(CloudEvents.SOURCE) instanceof String source

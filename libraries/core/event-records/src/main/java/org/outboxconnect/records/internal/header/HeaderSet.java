@@ -15,16 +15,26 @@ import org.outboxconnect.contract.internal.Tracestate;
 import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
-/** The record headers that are derived from one outbox row. Each name occurs once, and all values are text. */
+/**
+ * The record headers that are derived from one outbox row. Each name occurs once, and all values
+ * are text.
+ */
 public final class HeaderSet {
 
   private static final DateTimeFormatter MICROSECONDS =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'");
 
-  /** The member of the JSON column {@code headers} that keeps an event's original ID if that is not a UUID. Such IDs come from an adopted table, which is an application's own table whose inserts {@code outbox_adopt} forwards to the outbox. */
+  /**
+   * The member of the JSON column {@code headers} that keeps an event's original ID if that is not
+   * a UUID. Such IDs come from an adopted table, which is an application's own table whose inserts
+   * {@code outbox_adopt} forwards to the outbox.
+   */
   private static final String ADOPTED_ID = "__outbox.id";
 
-  /** The member that keeps the original event's UUID when a replay sends the event again by writing a copy of it. The next member keeps the original's creation time. */
+  /**
+   * The member that keeps the original event's UUID when a replay sends the event again by writing
+   * a copy of it. The next member keeps the original's creation time.
+   */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 
   private static final String ORIGINAL_TIME = "__outbox.createdAt";
@@ -83,7 +93,8 @@ public final class HeaderSet {
   }
 
   /**
-   * Keeps the content type of a binary payload unless it is excluded. Without this step, a list in {@code headers.include} that was written for JSON events would drop the content type.
+   * Keeps the content type of a binary payload unless it is excluded. Without this step, a list in
+   * {@code headers.include} that was written for JSON events would drop the content type.
    */
   private void keepContentTypeOfBytes() {
     if (format == PayloadFormat.BYTES
@@ -100,7 +111,8 @@ public final class HeaderSet {
   }
 
   /**
-   * Validates the columns {@code headers} and {@code created_at} as {@link #of} does, without building the headers.
+   * Validates the columns {@code headers} and {@code created_at} as {@link #of} does, without
+   * building the headers.
    *
    * @throws InvalidHeadersException in the same cases as {@code of}
    */
@@ -117,7 +129,9 @@ public final class HeaderSet {
     }
   }
 
-  /** Returns the payload's format, which is recorded in a member of the JSON column {@code headers}. */
+  /**
+   * Returns the payload's format, which is recorded in a member of the JSON column {@code headers}.
+   */
   public static PayloadFormat formatOf(@Nullable String headers) {
     return PayloadFormat.named(member(headers, PayloadFormat.MARKER));
   }
@@ -150,7 +164,9 @@ public final class HeaderSet {
   }
 
   /**
-   * The W3C header that was dropped because it is invalid, or because no part of it fits within its size limit; null if no header was dropped. Dropping {@code traceparent} also drops {@code tracestate}.
+   * The W3C header that was dropped because it is invalid, or because no part of it fits within its
+   * size limit; null if no header was dropped. Dropping {@code traceparent} also drops {@code
+   * tracestate}.
    */
   public @Nullable String droppedTraceHeader() {
     return droppedTraceHeader;
@@ -192,7 +208,10 @@ public final class HeaderSet {
     switch (member) {
       case ADOPTED_ID -> adoptedId = text;
       case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
-      case Envelope.OWN_EVENT_ID -> originalId = text; // The application's own eventId overrides ORIGINAL_ID, even in a replayed event.
+      case Envelope.OWN_EVENT_ID ->
+          originalId =
+              text; // The application's own eventId overrides ORIGINAL_ID, even in a replayed
+      // event.
 
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}

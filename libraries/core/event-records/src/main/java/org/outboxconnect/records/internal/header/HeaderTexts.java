@@ -7,8 +7,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Header values by name, in insertion order. Nearly every row has only a few headers, so they are kept in two arrays, which cost a third as much as a map. If there are many headers, a map from name to array index is added. Used on one thread for one
- * row.
+ * Header values by name, in insertion order. Nearly every row has only a few headers, so they are
+ * kept in two arrays, which cost a third as much as a map. If there are many headers, a map from
+ * name to array index is added. Used on one thread for one row.
  */
 final class HeaderTexts {
 
@@ -17,7 +18,8 @@ final class HeaderTexts {
   private @Nullable String[] names = new String[FEW];
   private @Nullable String[] texts = new String[FEW]; // null where the header was removed
   private int size;
-  private @Nullable Map<String, Integer> places; // each name's array index; null until size exceeds FEW
+  private @Nullable Map<String, Integer>
+      places; // each name's array index; null until size exceeds FEW
 
   @Nullable String get(String name) {
     int place = placeOf(name);

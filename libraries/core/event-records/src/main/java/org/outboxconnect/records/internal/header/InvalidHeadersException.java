@@ -26,7 +26,10 @@ public final class InvalidHeadersException extends RuntimeException {
     return column;
   }
 
-  /** What is wrong with the column, as words such as "is NULL" that follow the column's name in a message. */
+  /**
+   * What is wrong with the column, as words such as "is NULL" that follow the column's name in a
+   * message.
+   */
   public String finding() {
     return finding;
   }

@@ -6,8 +6,9 @@ import java.util.BitSet;
  * Walks over one JSON text left to right, without building a tree. Nested values are checked and
  * returned as their original JSON text. Used on one thread for one text.
  *
- * <p>No JSON library is used, for two reasons: the plugin jar must not bring other jars along, and the parser must be cheap, because every event passes through it. Its tests compare it with Jackson
- * (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
+ * <p>No JSON library is used, for two reasons: the plugin jar must not bring other jars along, and
+ * the parser must be cheap, because every event passes through it. Its tests compare it with
+ * Jackson (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
  */
 public final class JsonCursor {
 

@@ -21,7 +21,8 @@ final class JsonMembers {
   private JsonMembers() {}
 
   /**
-   * Hands each member of the object to the sink. If the text is valid JSON but not an object, the sink is not called.
+   * Hands each member of the object to the sink. If the text is valid JSON but not an object, the
+   * sink is not called.
    *
    * @throws JsonSyntaxException if the text is not one JSON value; members before the fault have
    *     been handed out

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Envelope;
 
 /**
- * Decides for how long a record from {@code OutboxProducer} keeps the time of its send as its timestamp, if the application gave it no timestamp. A record that is delivered later gets the relay's current time instead. Kafka's retention counts from the timestamp, so Kafka could delete a late record at once if it kept the old time.
+ * Decides for how long a record from {@code OutboxProducer} keeps the time of its send as its
+ * timestamp, if the application gave it no timestamp. A record that is delivered later gets the
+ * relay's current time instead. Kafka's retention counts from the timestamp, so Kafka could delete
+ * a late record at once if it kept the old time.
  *
  * @param maxAgeMillis how long a record keeps the time of its send; -1 for no limit
  */
@@ -48,7 +51,8 @@ public record SendTimes(long maxAgeMillis) {
   }
 
   /**
-   * Returns the time, in epoch milliseconds, after which the relay's current time replaces the record's timestamp.
+   * Returns the time, in epoch milliseconds, after which the relay's current time replaces the
+   * record's timestamp.
    *
    * @param headers the text of the JSON column {@code headers}, which may be malformed
    */
@@ -61,13 +65,17 @@ public record SendTimes(long maxAgeMillis) {
         : NEVER;
   }
 
-  /** Returns the record's original timestamp, or null if that has expired. Null means that the record gets the current time. */
+  /**
+   * Returns the record's original timestamp, or null if that has expired. Null means that the
+   * record gets the current time.
+   */
   public static @Nullable Long timestamp(Envelope.Original original, long expiry) {
     return System.currentTimeMillis() > expiry ? null : original.timestamp();
   }
 
   /**
-   * The timestamp to send now for a record of the CDC task, whose headers carry the expiry. Null means that the record gets the current time.
+   * The timestamp to send now for a record of the CDC task, whose headers carry the expiry. Null
+   * means that the record gets the current time.
    */
   public static @Nullable Long timestamp(Envelope.Original original, PriorHeaders noted) {
     return timestamp(

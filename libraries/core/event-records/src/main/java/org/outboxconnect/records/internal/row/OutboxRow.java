@@ -3,8 +3,8 @@ package org.outboxconnect.records.internal.row;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One outbox row, as the CDC relay or the polling relay has read it. Its {@code toString} names the event for messages, and
- * contains none of its content.
+ * One outbox row, as the CDC relay or the polling relay has read it. Its {@code toString} names the
+ * event for messages, and contains none of its content.
  */
 public interface OutboxRow {
 

@@ -22,7 +22,10 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Administers the installation on the search path. If the search path has no installation, it administers the only installation in the database. */
+/**
+ * Administers the installation on the search path. If the search path has no installation, it
+ * administers the only installation in the database.
+ */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
   /** The hint for a registry without rows. */
@@ -43,7 +46,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
   /**
    * Builds the statement that gives a renamed schema its former name again. The migrations write
-   * the schema's name into the functions, so the former name can be read from a variable declaration in {@code outbox_read_status}.
+   * the schema's name into the functions, so the former name can be read from a variable
+   * declaration in {@code outbox_read_status}.
    */
   private static final String RENAME_BACK =
       """
@@ -91,13 +95,19 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     return work.apply(new SqlAdmin(new SqlDatabase(pool, timeout)).outbox(table));
   }
 
-  /** Whether the installation is recent enough to have {@code outbox_registry}, but still lacks at least one outbox migration. */
+  /**
+   * Whether the installation is recent enough to have {@code outbox_registry}, but still lacks at
+   * least one outbox migration.
+   */
   public boolean isOutdated() {
     return database.call(() -> database.locate("outbox_registry")).isPresent()
         && new PostgresOutboxAdmin(database, "outbox").installation().isPresent();
   }
 
-  /** Whether some of the outbox's tables belong to another role than its functions, so that the functions cannot use those tables. */
+  /**
+   * Whether some of the outbox's tables belong to another role than its functions, so that the
+   * functions cannot use those tables.
+   */
   public boolean hasSplitOwners() throws SQLException {
     String[] tables =
         SchemaHistory.OUTBOX.created().stream()

@@ -107,12 +107,19 @@ public class PostgresClient implements AutoCloseable {
         table);
   }
 
-  /** Returns the schemas that have a table of Outbox Connect with this name. If the client was created with a schema, as with outboxctl's option {@code --schema}, only that schema is searched. */
+  /**
+   * Returns the schemas that have a table of Outbox Connect with this name. If the client was
+   * created with a schema, as with outboxctl's option {@code --schema}, only that schema is
+   * searched.
+   */
   public List<String> schemasWith(String table) throws SQLException {
     return findOurs(table).stream().map(Found::schema).toList();
   }
 
-  /** Whether the search path finds a table or view with this name, and a migration of Outbox Connect has created it. */
+  /**
+   * Whether the search path finds a table or view with this name, and a migration of Outbox Connect
+   * has created it.
+   */
   public boolean hasOur(String table) throws SQLException {
     return findOurs(table).stream().anyMatch(Found::visible);
   }

@@ -19,7 +19,10 @@ final class PostgresDeadLetters implements DeadLetters {
   private static final String ID = "coalesce(message_id::text, %s)".formatted(POSITION);
 
   /**
-   * Requests a retry of the records that wait behind the dead letters in {@code changed}. That is the name of a WITH query in the same statement, which retries or discards those dead letters. A record waits if it has the same key as an earlier dead letter, so it has to be retried when that dead letter is resolved.
+   * Requests a retry of the records that wait behind the dead letters in {@code changed}. That is
+   * the name of a WITH query in the same statement, which retries or discards those dead letters. A
+   * record waits if it has the same key as an earlier dead letter, so it has to be retried when
+   * that dead letter is resolved.
    */
   private static final String WAITING =
       """
@@ -40,7 +43,9 @@ final class PostgresDeadLetters implements DeadLetters {
   private final @Nullable Object[] selection;
 
   /**
-   * The keys of the retried rows, as a JSON array of {@link #KEY}. {@link #remaining} uses them to count the records that still wait behind those rows. They are kept here, because they cannot be read from the table once the consumer has applied the retried records.
+   * The keys of the retried rows, as a JSON array of {@link #KEY}. {@link #remaining} uses them to
+   * count the records that still wait behind those rows. They are kept here, because they cannot be
+   * read from the table once the consumer has applied the retried records.
    */
   private @Nullable String retriedKeys;
 

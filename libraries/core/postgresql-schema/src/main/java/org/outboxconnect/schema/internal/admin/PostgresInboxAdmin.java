@@ -13,7 +13,10 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.InboxAdmin;
 
-/** Administers the inbox and the tables of its consumers in PostgreSQL. {@link #isInstalled} puts their schema on the search path. */
+/**
+ * Administers the inbox and the tables of its consumers in PostgreSQL. {@link #isInstalled} puts
+ * their schema on the search path.
+ */
 public final class PostgresInboxAdmin extends PostgresInstallable implements InboxAdmin {
 
   /**
@@ -23,7 +26,8 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
   private static final int MAX_COUNTED = 100_000;
 
   /**
-   * Counts the dead letters of each consumer. It finds the consumers by skipping from one name to the next in the primary key's index, so that it need not read every row.
+   * Counts the dead letters of each consumer. It finds the consumers by skipping from one name to
+   * the next in the primary key's index, so that it need not read every row.
    */
   private static final String BACKLOGS =
       """

@@ -7,7 +7,8 @@ import org.outboxconnect.schema.SchemaScripts;
 import org.outboxconnect.storeadmin.Installable;
 
 /**
- * Installs the outbox or the inbox in PostgreSQL, but only by applying the migrations. Roles, publications and slots are left to outboxctl.
+ * Installs the outbox or the inbox in PostgreSQL, but only by applying the migrations. Roles,
+ * publications and slots are left to outboxctl.
  */
 abstract class PostgresInstallable implements Installable {
   final PostgresClient database;

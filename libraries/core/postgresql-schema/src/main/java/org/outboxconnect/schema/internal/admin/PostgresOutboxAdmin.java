@@ -8,7 +8,10 @@ import org.outboxconnect.sql.internal.PostgresExpiry;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
-/** Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods need the installation's schema on the search path. */
+/**
+ * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods
+ * need the installation's schema on the search path.
+ */
 final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdmin {
   private final String table;
 
@@ -28,7 +31,8 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   /**
-   * Counts the unpublished rows. Under CDC, that includes retained rows that are delivered, but whose {@code published_at} housekeeping has not set yet.
+   * Counts the unpublished rows. Under CDC, that includes retained rows that are delivered, but
+   * whose {@code published_at} housekeeping has not set yet.
    */
   @Override
   public long undelivered() {

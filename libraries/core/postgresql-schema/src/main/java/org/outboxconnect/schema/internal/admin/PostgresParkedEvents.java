@@ -12,7 +12,10 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.PendingEvents;
 
-/** The parked events of an outbox in PostgreSQL. The polling relay records them in a table beside the outbox, and the CDC relay stores them in {@code outbox_held}. */
+/**
+ * The parked events of an outbox in PostgreSQL. The polling relay records them in a table beside
+ * the outbox, and the CDC relay stores them in {@code outbox_held}.
+ */
 record PostgresParkedEvents(PostgresClient database, String outbox) implements ParkedEvents {
 
   /**
@@ -39,7 +42,9 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
       "SELECT * FROM (%s) AS parked WHERE ?::text[] IS NULL OR event_id::text = ANY (?::text[]) ORDER BY first_at, event_id LIMIT ?";
 
   /**
-   * The FROM clause that finds a held event and extracts its columns. A logical decoding message that does not contain a valid event has only the column {@code content}, which is returned as the payload.
+   * The FROM clause that finds a held event and extracts its columns. A logical decoding message
+   * that does not contain a valid event has only the column {@code content}, which is returned as
+   * the payload.
    */
   private static final String HELD =
       """
@@ -106,7 +111,8 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
 
   /**
    * Whether {@code outbox_held} may have rows. It checks the table's size, which needs no
-   * privilege, instead of querying the table. Roles that an earlier version of admin/1_roles.sql created lack the privilege to read the table.
+   * privilege, instead of querying the table. Roles that an earlier version of admin/1_roles.sql
+   * created lack the privilege to read the table.
    */
   private boolean hasHeldEvents() throws SQLException {
     return database.hasOur("outbox_held")
@@ -114,7 +120,8 @@ record PostgresParkedEvents(PostgresClient database, String outbox) implements P
   }
 
   /**
-   * Finds an event in {@code outbox_held} or, if it is not there, in the outbox table. {@code outbox_held} is searched first, because a transient event has no row in the outbox table.
+   * Finds an event in {@code outbox_held} or, if it is not there, in the outbox table. {@code
+   * outbox_held} is searched first, because a transient event has no row in the outbox table.
    */
   private <T> Optional<T> find(
       String id, String ofHeld, String ofRow, Queries.RowMapper<T> mapper) {

@@ -20,8 +20,9 @@ import org.outboxconnect.storeadmin.ParkedEvents.Content;
 import org.outboxconnect.storeadmin.PendingEvents;
 
 /**
- * Reads and changes an outbox's pending events, which are the stored events that a relay has yet to deliver. It reads them through a cursor, and changes them in batches that all belong to one transaction, so that a
- * relay sees all changes at once.
+ * Reads and changes an outbox's pending events, which are the stored events that a relay has yet to
+ * deliver. It reads them through a cursor, and changes them in batches that all belong to one
+ * transaction, so that a relay sees all changes at once.
  */
 record PostgresPendingEvents(PostgresClient database, String outbox) implements PendingEvents {
 
@@ -30,7 +31,8 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   private static final int BATCH_CHARACTERS = 2_000_000;
 
   /**
-   * The fetch size for events with their content. It is small, because each event can be as large as a megabyte.
+   * The fetch size for events with their content. It is small, because each event can be as large
+   * as a megabyte.
    */
   private static final int FETCHED_CONTENTS = 32;
 
@@ -68,7 +70,9 @@ record PostgresPendingEvents(PostgresClient database, String outbox) implements 
   }
 
   /**
-   * Changes the selected events in one transaction, and retries after a deadlock. A deadlock is possible after a CDC relay has restarted: until that relay has moved all held events, it locks them in the opposite order to this method.
+   * Changes the selected events in one transaction, and retries after a deadlock. A deadlock is
+   * possible after a CDC relay has restarted: until that relay has moved all held events, it locks
+   * them in the opposite order to this method.
    */
   private long change(boolean withContent, Supplier<Batch> batches) throws SQLException {
     for (int attempt = 1; ; attempt++) {

@@ -12,7 +12,10 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.Replays;
 
-/** Calls the SQL functions that replay the events of one outbox, which means sending published events again. */
+/**
+ * Calls the SQL functions that replay the events of one outbox, which means sending published
+ * events again.
+ */
 public record PostgresReplays(PostgresClient database, String table) implements Replays {
 
   /** The leading parameters of outbox_replay_events and outbox_replay_start. */
@@ -98,7 +101,8 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Returns the arguments for {@link #SELECTION}. A selection without an end time ends now, so that it does not grow between counting its events and starting the replay.
+   * Returns the arguments for {@link #SELECTION}. A selection without an end time ends now, so that
+   * it does not grow between counting its events and starting the replay.
    */
   private @Nullable Object[] arguments(OutboxAdmin.Selection events) throws SQLException {
     return new @Nullable Object[] {
@@ -113,7 +117,8 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Counts the discarded events that match a selection. Discarded events are recorded only from migration V17 on, so the count is 0 for an older schema.
+   * Counts the discarded events that match a selection. Discarded events are recorded only from
+   * migration V17 on, so the count is 0 for an older schema.
    */
   private long discarded(@Nullable Object[] events) throws SQLException {
     @Nullable Object[] byTheirIds = events.clone();
@@ -129,7 +134,8 @@ public record PostgresReplays(PostgresClient database, String table) implements 
   }
 
   /**
-   * Counts the binary events and tombstones in a selection. If the selection is null, it counts those that a replay has queued but not sent yet.
+   * Counts the binary events and tombstones in a selection. If the selection is null, it counts
+   * those that a replay has queued but not sent yet.
    */
   public long countBinary(OutboxAdmin.@Nullable Selection selection) throws SQLException {
     String sql =

@@ -19,7 +19,8 @@ import org.outboxconnect.storeadmin.ParkedEvents;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Reads an outbox's row of {@code outbox_status}, in any version of the schema. The privileges of the monitor's role are enough.
+ * Reads an outbox's row of {@code outbox_status}, in any version of the schema. The privileges of
+ * the monitor's role are enough.
  */
 public record PostgresStatus(PostgresClient database, String table) {
 
@@ -80,14 +81,18 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
-   * Returns the query for the status of all outboxes of the installation in the schema {@code home}. A caller can append conditions on the aliases {@code c} and {@code n}, which are each outbox's rows of pg_class and pg_namespace.
+   * Returns the query for the status of all outboxes of the installation in the schema {@code
+   * home}. A caller can append conditions on the aliases {@code c} and {@code n}, which are each
+   * outbox's rows of pg_class and pg_namespace.
    */
   public static String query(String home) {
     return ROWS.formatted(RelayInstance.column("c.oid"), home);
   }
 
   /**
-   * Returns the position at which a scan for the unpublished rows of a polled outbox can start. Starting there skips the index entries of published rows, which vacuum cannot remove while an old snapshot exists. Before migration V26, the result is the lowest possible position.
+   * Returns the position at which a scan for the unpublished rows of a polled outbox can start.
+   * Starting there skips the index entries of published rows, which vacuum cannot remove while an
+   * old snapshot exists. Before migration V26, the result is the lowest possible position.
    */
   public static long firstWaiting(Connection connection, String home, String table)
       throws SQLException {
@@ -169,7 +174,9 @@ public record PostgresStatus(PostgresClient database, String table) {
               .formatted(function),
           table);
     }
-    return mayRead(home + ".outbox_held", "outbox_table") // Before migration V25, there is no outbox_count_held.
+    return mayRead(
+            home + ".outbox_held",
+            "outbox_table") // Before migration V25, there is no outbox_count_held.
         ? database.number(
             "SELECT count(*) FROM (SELECT FROM %s.outbox_held WHERE outbox_table = ?::regclass LIMIT 100000) AS held"
                 .formatted(home),

@@ -129,13 +129,17 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * Applies a statement to the selected rows, and requests a retry of the records that wait behind them, which are later records with the same key. Both happen in one transaction, so that a consumer does not retry a later record before
-   * the change. Returns the rows' keys, as parameters of {@link #WAITING}.
+   * Applies a statement to the selected rows, and requests a retry of the records that wait behind
+   * them, which are later records with the same key. Both happen in one transaction, so that a
+   * consumer does not retry a later record before the change. Returns the rows' keys, as parameters
+   * of {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
     return admin.call(
         sql -> {
-          sql.connection().setAutoCommit(false); // No rollback is needed, because a failure closes the connection.
+          sql.connection()
+              .setAutoCommit(
+                  false); // No rollback is needed, because a failure closes the connection.
           List<List<String>> keys =
               sql.query(
                   "SELECT DISTINCT consumer, key_hash, topic FROM %s%s AND key_hash IS NOT NULL"

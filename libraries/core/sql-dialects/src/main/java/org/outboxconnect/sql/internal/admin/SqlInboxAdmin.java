@@ -11,7 +11,10 @@ import org.outboxconnect.sql.internal.Table;
 import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.InboxAdmin;
 
-/** Administers the inbox of an SQL database, including the tables that hold its consumers' progress and dead letters. */
+/**
+ * Administers the inbox of an SQL database, including the tables that hold its consumers' progress
+ * and dead letters.
+ */
 final class SqlInboxAdmin extends SqlInstallable implements InboxAdmin {
 
   SqlInboxAdmin(SqlAdmin admin, Table table) {

@@ -128,8 +128,8 @@ record SqlParkedEvents(SqlAdmin admin, Table outbox) implements ParkedEvents {
   /**
    * {@inheritDoc}
    *
-   * <p>Each event is marked as published before its parked row is deleted, because an unpublished event without
-   * that row would be sent.
+   * <p>Each event is marked as published before its parked row is deleted, because an unpublished
+   * event without that row would be sent.
    */
   @Override
   public void discard(List<String> ids) {

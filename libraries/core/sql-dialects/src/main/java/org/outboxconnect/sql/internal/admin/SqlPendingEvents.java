@@ -71,7 +71,8 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
 
   /**
    * Applies a change to each pending event, and returns the sum of the results. Parked events are
-   * changed last, because changing a parked event lets the relay send the events that wait behind it, and those events must have been changed by then.
+   * changed last, because changing a parked event lets the relay send the events that wait behind
+   * it, and those events must have been changed by then.
    */
   private long sum(boolean withContent, ToLongFunction<Pending> change) {
     AtomicLong changed = new AtomicLong();

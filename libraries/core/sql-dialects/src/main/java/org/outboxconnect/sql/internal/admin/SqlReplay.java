@@ -14,8 +14,11 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * Replays events by making their published rows unpublished again, in the order of their positions, so that the relay sends them once more. It stores the replay's headers in the column {@code replay}, and the relay adds them to the record. If the same replay is run again, that column also shows which rows it has already handled and can skip. A
- * discarded event is replayed only if it is selected by its ID.
+ * Replays events by making their published rows unpublished again, in the order of their positions,
+ * so that the relay sends them once more. It stores the replay's headers in the column {@code
+ * replay}, and the relay adds them to the record. If the same replay is run again, that column also
+ * shows which rows it has already handled and can skip. A discarded event is replayed only if it is
+ * selected by its ID.
  */
 final class SqlReplay implements OutboxAdmin.Replay {
 

@@ -14,9 +14,9 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One call of a container's listener, which leads to an {@code @Idempotent} method ("the method" below). This object gives {@link InboxAdvice} access to the records, and
- * delays the method's acknowledgment until after the commit. The method may acknowledge from any
- * thread.
+ * One call of a container's listener, which leads to an {@code @Idempotent} method ("the method"
+ * below). This object gives {@link InboxAdvice} access to the records, and delays the method's
+ * acknowledgment until after the commit. The method may acknowledge from any thread.
  */
 final class Delivery implements Acknowledgment, TransactionSynchronization {
   private static final ThreadLocal<@Nullable Delivery> CURRENT = new ThreadLocal<>();
@@ -31,7 +31,8 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   private final @Nullable Acknowledgment target;
 
   /**
-   * The records that the method was given. The indexes that the method passes to {@code acknowledge} and {@code nack} refer to this list.
+   * The records that the method was given. The indexes that the method passes to {@code
+   * acknowledge} and {@code nack} refer to this list.
    */
   List<? extends ConsumerRecord<?, ?>> given = List.of();
 
@@ -74,7 +75,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     return CURRENT.get();
   }
 
-  /** Calls the listener. If that throws, nothing is acknowledged, and the container's error handler decides what happens to the records. */
+  /**
+   * Calls the listener. If that throws, nothing is acknowledged, and the container's error handler
+   * decides what happens to the records.
+   */
   void run(Runnable listener) {
     Delivery outer = CURRENT.get();
     CURRENT.set(this);
@@ -82,11 +86,13 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      runAfterCallbacks(); // This must also run if a transaction callback threw after the commit, before the records were acknowledged.
+      runAfterCallbacks(); // This must also run if a transaction callback threw after the commit,
+      // before the records were acknowledged.
     }
     synchronized (this) {
       isRunning = false;
-      if (!isInTransaction) { // A transaction that is still open belongs to the container. In that case, afterCompletion sends the acknowledgment.
+      if (!isInTransaction) { // A transaction that is still open belongs to the container. In that
+        // case, afterCompletion sends the acknowledgment.
         sendDeferred();
       }
     }
@@ -107,7 +113,8 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Resets the state for a new call of the method. A retrying interceptor can call the method several times during one delivery.
+   * Resets the state for a new call of the method. A retrying interceptor can call the method
+   * several times during one delivery.
    */
   synchronized void begin() {
     isInTransaction = true;
@@ -125,8 +132,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Sets the action that runs before a late acknowledgment is passed to the container. An acknowledgment is late if it comes after {@link ManualAcks} has removed the inbox rows of the unacknowledged records. The action gets the
-   * number of acknowledged records, and runs only if the transaction commits.
+   * Sets the action that runs before a late acknowledgment is passed to the container. An
+   * acknowledgment is late if it comes after {@link ManualAcks} has removed the inbox rows of the
+   * unacknowledged records. The action gets the number of acknowledged records, and runs only if
+   * the transaction commits.
    */
   synchronized void beforeLateAcknowledgment(IntConsumer action) {
     recordLate = action;
@@ -176,7 +185,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
     return isRejected;
   }
 
-  /** Returns the positions of the given records that precede the index that the method passed to {@code nack}. */
+  /**
+   * Returns the positions of the given records that precede the index that the method passed to
+   * {@code nack}.
+   */
   synchronized Set<RecordPosition> beforeRejected() {
     return given.stream()
         .limit(Math.max(0, rejectedAt))
@@ -211,7 +223,10 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Passes an acknowledgment to the container, or defers it while the transaction is open. If the acknowledgment is late, so that inbox rows must be written for it, it is also deferred until the listener has returned. That write needs a new transaction, and during a callback of the commit the finished transaction still holds its connection.
+   * Passes an acknowledgment to the container, or defers it while the transaction is open. If the
+   * acknowledgment is late, so that inbox rows must be written for it, it is also deferred until
+   * the listener has returned. That write needs a new transaction, and during a callback of the
+   * commit the finished transaction still holds its connection.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);

@@ -75,7 +75,8 @@ final class IdempotentContainer {
   }
 
   /**
-   * Removes the proxy of the container's advice chain from a listener. The container applies that chain to each listener that it is given, so the advice would run twice if the proxy stayed.
+   * Removes the proxy of the container's advice chain from a listener. The container applies that
+   * chain to each listener that it is given, so the advice would run twice if the proxy stayed.
    */
   private Object unproxied(Object listener) {
     ContainerProperties properties = container.getContainerProperties();
@@ -85,7 +86,9 @@ final class IdempotentContainer {
         : listener;
   }
 
-  /** Returns the application's listener, followed by the chain of listeners that it delegates to. */
+  /**
+   * Returns the application's listener, followed by the chain of listeners that it delegates to.
+   */
   List<Object> adapters() {
     List<Object> adapters = new ArrayList<>(List.of(original));
     while (adapters.get(adapters.size() - 1) instanceof DelegatingMessageListener<?> delegating) {
@@ -94,7 +97,10 @@ final class IdempotentContainer {
     return adapters;
   }
 
-  /** Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the records of each call available for the inbox. */
+  /**
+   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the
+   * records of each call available for the inbox.
+   */
   void install() {
     SpringInternals.CONSUMER_FACTORY.verify();
     Object adapter = adapters().get(adapters().size() - 1);
@@ -113,7 +119,9 @@ final class IdempotentContainer {
   }
 
   /**
-   * Whether the container still has the wrapper that {@link #install} has set; false if the application has replaced it. The wrapper may be inside an adapter that Spring Kafka adds later for retry topics.
+   * Whether the container still has the wrapper that {@link #install} has set; false if the
+   * application has replaced it. The wrapper may be inside an adapter that Spring Kafka adds later
+   * for retry topics.
    */
   boolean isInstalled() {
     return listener().equals(installed)
@@ -130,7 +138,10 @@ final class IdempotentContainer {
     return isBatch;
   }
 
-  /** Returns the {@link InboxBinding} that connects the called method to its inbox; null for a method of another listener. */
+  /**
+   * Returns the {@link InboxBinding} that connects the called method to its inbox; null for a
+   * method of another listener.
+   */
   @Nullable InboxBinding bindingOf(MethodInvocation call) {
     InboxBinding binding = bindings.get(call.getMethod());
     return binding != null
@@ -141,7 +152,9 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns where a record was first delivered. The record's retry headers are used only if they name a topic of the main container, because a forwarded record can still carry the retry headers of another listener.
+   * Returns where a record was first delivered. The record's retry headers are used only if they
+   * name a topic of the main container, because a forwarded record can still carry the retry
+   * headers of another listener.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
@@ -182,7 +195,9 @@ final class IdempotentContainer {
   }
 
   /**
-   * Describes what this container reads, once for each of its SQL inboxes. Before old inbox rows are pruned, these descriptions are used to check that Kafka cannot redeliver the records. A container without a group is checked like a group that has no committed offsets.
+   * Describes what this container reads, once for each of its SQL inboxes. Before old inbox rows
+   * are pruned, these descriptions are used to check that Kafka cannot redeliver the records. A
+   * container without a group is checked like a group that has no committed offsets.
    */
   List<IdempotentConsumers.Reader> readers() {
     List<IdempotentConsumers.Reader> readers = new ArrayList<>();

@@ -41,7 +41,11 @@ import org.springframework.kafka.retrytopic.DestinationTopic;
 import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 
 /**
- * Finds the {@link Idempotent} methods. It adds {@link InboxAdvice} to their beans after the transaction advice, so that the inbox is written inside the transaction. This class is a bean post-processor because an advisor bean cannot guarantee that order. It then gives each method's {@code @KafkaListener} a container post-processor, which installs the inbox in the listener's containers.
+ * Finds the {@link Idempotent} methods. It adds {@link InboxAdvice} to their beans after the
+ * transaction advice, so that the inbox is written inside the transaction. This class is a bean
+ * post-processor because an advisor bean cannot guarantee that order. It then gives each method's
+ * {@code @KafkaListener} a container post-processor, which installs the inbox in the listener's
+ * containers.
  */
 @SuppressWarnings("serial") // Spring never serializes a post-processor
 final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProcessor
@@ -66,7 +70,10 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
         new DefaultPointcutAdvisor(
             new AnnotationMatchingPointcut(null, Idempotent.class, true), new InboxAdvice());
     setProxyTargetClass(true);
-    setOrder(Ordered.LOWEST_PRECEDENCE - 1); // run before Spring Kafka's post-processor, so that it sees the bean with the advice
+    setOrder(
+        Ordered.LOWEST_PRECEDENCE
+            - 1); // run before Spring Kafka's post-processor, so that it sees the bean with the
+    // advice
   }
 
   @Override
@@ -88,7 +95,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Adds the container post-processor to a listener that has {@link Idempotent} methods. Spring Kafka calls this method for each {@code @KafkaListener} of the bean that was just processed.
+   * Adds the container post-processor to a listener that has {@link Idempotent} methods. Spring
+   * Kafka calls this method for each {@code @KafkaListener} of the bean that was just processed.
    */
   @Override
   public Map<String, Object> apply(Map<String, Object> attributes, AnnotatedElement element) {
@@ -116,7 +124,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     requireDistinctIds(methods);
     methods.forEach(each -> claimed.add(each.method));
-    // Register each post-processor only once, because Spring Kafka calls this enhancer again for each method that the listener method overrides.
+    // Register each post-processor only once, because Spring Kafka calls this enhancer again for
+    // each method that the listener method overrides.
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),
@@ -146,7 +155,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks the listeners at a time when their containers exist, and none has started. The check uses this lifecycle method instead of an application event, because such an event can also come from a child context.
+   * Checks the listeners at a time when their containers exist, and none has started. The check
+   * uses this lifecycle method instead of an application event, because such an event can also come
+   * from a child context.
    */
   @Override
   public void start() {
@@ -170,7 +181,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks that Spring Kafka has passed every {@link Idempotent} listener to {@link #apply}. A listener method that was not passed would run without its inbox.
+   * Checks that Spring Kafka has passed every {@link Idempotent} listener to {@link #apply}. A
+   * listener method that was not passed would run without its inbox.
    */
   private void requireEnhanced() {
     List<IdempotentMethod> missed;
@@ -238,7 +250,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
               container, main == null ? bind(container.getGroupId()) : main.bindings, main);
       hooked.install();
       main = main == null ? hooked : main;
-      if (hasStarted) { // a lazy or prototype bean creates its container after start() has checked the others
+      if (hasStarted) { // a lazy or prototype bean creates its container after start() has checked
+        // the others
         checks.check(List.of(hooked), containers);
       }
       containers.add(hooked);

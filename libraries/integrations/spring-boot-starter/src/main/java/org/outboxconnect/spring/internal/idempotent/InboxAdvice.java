@@ -15,7 +15,11 @@ import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Intercepts the calls of an {@code @Idempotent} listener method. It runs inside that method's transaction, writes an inbox row for each record, and keeps duplicate records from reaching the method. */
+/**
+ * Intercepts the calls of an {@code @Idempotent} listener method. It runs inside that method's
+ * transaction, writes an inbox row for each record, and keeps duplicate records from reaching the
+ * method.
+ */
 final class InboxAdvice implements MethodInterceptor {
 
   /**
@@ -36,7 +40,9 @@ final class InboxAdvice implements MethodInterceptor {
     try {
       return applyNew(call, delivery, binding);
     } catch (Throwable failure) {
-      // Roll back after any exception. By default, Spring commits after a checked exception. The inbox row would then be stored, and the retry of the record would be skipped as a duplicate.
+      // Roll back after any exception. By default, Spring commits after a checked exception. The
+      // inbox row would then be stored, and the retry of the record would be skipped as a
+      // duplicate.
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
       delivery.records.stream()
           .findFirst()
@@ -115,13 +121,19 @@ final class InboxAdvice implements MethodInterceptor {
   }
 
   private static <T> List<T> select(List<T> all, int[] indexes) {
-    List<T> indexed = new ArrayList<>(all); // copied because the container passes a linked list, where access by index is slow
+    List<T> indexed =
+        new ArrayList<>(
+            all); // copied because the container passes a linked list, where access by index is
+    // slow
     List<T> selected = new ArrayList<>(indexes.length);
     IntStream.of(indexes).forEach(index -> selected.add(indexed.get(index)));
     return selected;
   }
 
-  /** Returns the arguments for one record of a batch, by replacing each list argument with its element at this index. */
+  /**
+   * Returns the arguments for one record of a batch, by replacing each list argument with its
+   * element at this index.
+   */
   private static @Nullable Object[] elements(
       @Nullable Object[] arguments, int index, int count, InboxBinding binding) {
     @Nullable Object[] elements = arguments.clone();

@@ -36,9 +36,11 @@ import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 
 /**
- * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs under which its records are stored there.
+ * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs
+ * under which its records are stored there.
  *
- * @param replays derives a new ID for an event that a replay sends again for this consumer, so that the event is applied once more
+ * @param replays derives a new ID for an event that a replay sends again for this consumer, so that
+ *     the event is applied once more
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -100,7 +102,8 @@ record InboxBinding(
     if (source.isPresent()) {
       String schema = properties.getInbox().getSchema();
       if (context.getBeanProvider(DataSource.class).stream().count()
-          > 1) { // With only one data source, nothing needs installing here, because the migrations at start cover the primary data source.
+          > 1) { // With only one data source, nothing needs installing here, because the migrations
+        // at start cover the primary data source.
         context
             .getBeanProvider(Migrations.class)
             .ifAvailable(migrations -> migrations.migrateInbox(source.get()));
@@ -134,13 +137,17 @@ record InboxBinding(
     return ClassUtils.isPresent(name, InboxBinding.class.getClassLoader());
   }
 
-  /** Returns the topic's name. If the topic is configured as a mirror of another topic, it also returns the name of that original topic. */
+  /**
+   * Returns the topic's name. If the topic is configured as a mirror of another topic, it also
+   * returns the name of that original topic.
+   */
   Stream<String> namesOf(String topic) {
     return Stream.of(topic, mirroredTopics.getOrDefault(topic, topic)).distinct();
   }
 
   /**
-   * Returns the IDs under which the inbox stores a record, one for each name that {@link #namesOf} returns for its topic. The record is a duplicate if the inbox already has any of these IDs.
+   * Returns the IDs under which the inbox stores a record, one for each name that {@link #namesOf}
+   * returns for its topic. The record is a duplicate if the inbox already has any of these IDs.
    */
   List<UUID> identify(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
@@ -148,7 +155,9 @@ record InboxBinding(
     String key = method.idOf(arguments);
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
-    // Watch for an ID that different records reuse, by comparing checksums of the records. If the ID comes from a business key (the id expression of @Idempotent), compare the listener methods instead. Real duplicates of such a key may differ in content, but they go to the same method.
+    // Watch for an ID that different records reuse, by comparing checksums of the records. If the
+    // ID comes from a business key (the id expression of @Idempotent), compare the listener methods
+    // instead. Real duplicates of such a key may differ in content, but they go to the same method.
     reused.note(
         ids.get(0),
         key == null ? checksum(record) : method.method.hashCode(),
@@ -159,7 +168,11 @@ record InboxBinding(
     return ids.stream().map(id -> replays.idFor(id, replay)).toList();
   }
 
-  /** Whether an earlier release has recorded the record under a truncated ID. Releases up to 0.7.0 lost digits when they parsed an {@code eventId} whose groups of digits do not have the lengths of a UUID's. */
+  /**
+   * Whether an earlier release has recorded the record under a truncated ID. Releases up to 0.7.0
+   * lost digits when they parsed an {@code eventId} whose groups of digits do not have the lengths
+   * of a UUID's.
+   */
   boolean wasAppliedEarlier(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
     if (RecordIds.truncatedUuid(record.headers().lastHeader(HeaderNames.EVENT_ID)) == null
@@ -189,7 +202,9 @@ record InboxBinding(
 
   /**
    * Returns a record's ID under one name of its topic, from its business key, its event ID or its
-   * position. An ID from a position always uses the topic that was read, and never the name of a mirror's original topic. A mirror has its own offsets, so the same position in the original topic could belong to a different record.
+   * position. An ID from a position always uses the topic that was read, and never the name of a
+   * mirror's original topic. A mirror has its own offsets, so the same position in the original
+   * topic could belong to a different record.
    */
   private static UUID idIn(
       String topic, @Nullable String key, ConsumerRecord<?, ?> record, Origin origin) {

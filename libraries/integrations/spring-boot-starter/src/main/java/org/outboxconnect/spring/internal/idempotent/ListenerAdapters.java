@@ -41,7 +41,9 @@ final class ListenerAdapters {
   }
 
   /**
-   * Finds a {@code BatchListenerFailedException} in a chain of causes; null if there is none. That exception can come from the listener method, or from the method's {@code KafkaListenerErrorHandler}.
+   * Finds a {@code BatchListenerFailedException} in a chain of causes; null if there is none. That
+   * exception can come from the listener method, or from the method's {@code
+   * KafkaListenerErrorHandler}.
    */
   private static @Nullable BatchListenerFailedException partialFailure(
       @Nullable Throwable failure) {
@@ -71,7 +73,10 @@ final class ListenerAdapters {
     }
   }
 
-  /** Runs the filter before the {@link Delivery} is created, because the filter can return another list of records. */
+  /**
+   * Runs the filter before the {@link Delivery} is created, because the filter can return another
+   * list of records.
+   */
   private static final class FilteredBatches
       extends FilteringBatchMessageListenerAdapter<Object, Object> {
     @SuppressWarnings("unchecked")
@@ -128,7 +133,9 @@ final class ListenerAdapters {
           throw e;
         }
         ConsumerRecord<?, ?> failed = delivery.recordOf(partial);
-        if (failed == null) { // the exception names no record of this batch, so the whole batch counts as failed
+        if (failed
+            == null) { // the exception names no record of this batch, so the whole batch counts as
+          // failed
           throw new ListenerExecutionFailedException(e.getMessage(), partial.getCause());
         }
         // Apply the records before the failed one again. Their effects were rolled back with it,
@@ -176,7 +183,9 @@ final class ListenerAdapters {
   }
 
   /**
-   * The acknowledgment that is used when the records before a failed or rejected record of a batch are applied again. Those records always count as acknowledged, because Spring Kafka treats them as acknowledged.
+   * The acknowledgment that is used when the records before a failed or rejected record of a batch
+   * are applied again. Those records always count as acknowledged, because Spring Kafka treats them
+   * as acknowledged.
    */
   static final class Implied extends Ignored {}
 }

@@ -15,7 +15,11 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.kafka.annotation.KafkaListenerAnnotationBeanPostProcessor;
 import org.springframework.util.ReflectionUtils;
 
-/** Reports {@link Idempotent} listeners that are unsafe, for example because their settings can cause a record to be skipped before it has been applied. With {@code outbox.strict}, it throws instead. Thread-safe. */
+/**
+ * Reports {@link Idempotent} listeners that are unsafe, for example because their settings can
+ * cause a record to be skipped before it has been applied. With {@code outbox.strict}, it throws
+ * instead. Thread-safe.
+ */
 final class ListenerChecks {
   private final ListableBeanFactory beans;
   private final Set<String> exempt = new CopyOnWriteArraySet<>();
@@ -26,7 +30,8 @@ final class ListenerChecks {
   }
 
   /**
-   * Checks the settings of the containers in {@code some}, and whether they conflict with the containers in {@code all}.
+   * Checks the settings of the containers in {@code some}, and whether they conflict with the
+   * containers in {@code all}.
    */
   void check(List<IdempotentContainer> some, List<IdempotentContainer> all) {
     Set<String> problems = new LinkedHashSet<>();

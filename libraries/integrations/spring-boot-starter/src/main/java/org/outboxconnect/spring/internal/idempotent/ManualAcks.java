@@ -31,9 +31,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The listener method's own writes commit whether or not it acknowledges. They are not rolled back, because the method may acknowledge later, or only every nth record, and a rollback would then lose those writes.
+ * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The listener
+ * method's own writes commit whether or not it acknowledges. They are not rolled back, because the
+ * method may acknowledge later, or only every nth record, and a rollback would then lose those
+ * writes.
  *
- * <p>When the method returns without acknowledging, a transaction callback may still do so. In that case, the record's inbox row must commit together with the method's writes. Without the row, a crash after the commit would cause those writes to be repeated. So if the application has registered a callback, the row of an unacknowledged record is removed only after the transaction. If there is no such callback, the row is removed within the transaction.
+ * <p>When the method returns without acknowledging, a transaction callback may still do so. In that
+ * case, the record's inbox row must commit together with the method's writes. Without the row, a
+ * crash after the commit would cause those writes to be repeated. So if the application has
+ * registered a callback, the row of an unacknowledged record is removed only after the transaction.
+ * If there is no such callback, the row is removed within the transaction.
  */
 final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
@@ -59,7 +66,9 @@ final class ManualAcks {
 
   /**
    * Whether the inbox rows of unacknowledged records are removed. A method that gets the
-   * acknowledgment only among its headers keeps its rows, except under {@code outbox.strict}. The reason is that such a method may take the headers for another purpose, never acknowledge, and rely on the inbox rows alone to skip redelivered records.
+   * acknowledgment only among its headers keeps its rows, except under {@code outbox.strict}. The
+   * reason is that such a method may take the headers for another purpose, never acknowledge, and
+   * rely on the inbox rows alone to skip redelivered records.
    */
   private final boolean removesRows;
 
@@ -142,7 +151,10 @@ final class ManualAcks {
       } else {
         rollBack(ids, acknowledged);
       }
-    } else if (remove(List.of(UUID.randomUUID()))) { // Deleting a random ID changes nothing, but proves that the role may delete rows and that the transaction has not failed.
+    } else if (remove(
+        List.of(
+            UUID.randomUUID()))) { // Deleting a random ID changes nothing, but proves that the role
+      // may delete rows and that the transaction has not failed.
       delivery.afterCallbacks(() -> removeAfterCallbacks(delivery, ids));
     } else {
       rollBack(ids, acknowledged);
@@ -156,7 +168,8 @@ final class ManualAcks {
   private static void rollBack(List<List<UUID>> ids, int acknowledged) {
     if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
-    } else if (acknowledged > 0) { // if no record is acknowledged, the commit fails anyway, and with it the whole batch
+    } else if (acknowledged
+        > 0) { // if no record is acknowledged, the commit fails anyway, and with it the whole batch
       throw new BatchListenerFailedException(
           "An SQL error has also undone the acknowledged records", acknowledged);
     }
@@ -175,7 +188,8 @@ final class ManualAcks {
    * when the method's transaction has committed, and its callbacks have run.
    */
   private void removeAfterCallbacks(Delivery delivery, List<List<UUID>> ids) {
-    // A nack in a transaction callback comes too late to roll the transaction back. The records before the nack's index therefore stay applied, and keep their inbox rows.
+    // A nack in a transaction callback comes too late to roll the transaction back. The records
+    // before the nack's index therefore stay applied, and keep their inbox rows.
     int acknowledged = Math.max(delivery.acknowledged(), delivery.beforeRejected().size());
     if (acknowledged >= ids.size()) {
       return;
@@ -197,7 +211,9 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and throws if this database has none of them. That can happen with a routing data source: the tenant of the method's transaction may have been cleared by this time, so that the statement goes to another database.
+   * Removes inbox rows, and throws if this database has none of them. That can happen with a
+   * routing data source: the tenant of the method's transaction may have been cleared by this time,
+   * so that the statement goes to another database.
    */
   private void removeExisting(List<UUID> ids) {
     if (!ids.isEmpty() && !inbox.record(ids).contains(InboxOutcome.DUPLICATE)) {
@@ -220,7 +236,10 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and returns false if the transaction has failed. If the database denies the DELETE, this method remembers that, because the privileges in a tenant's database cannot be checked at start. When the record is then retried, no removal is attempted, so the record keeps its inbox row.
+   * Removes inbox rows, and returns false if the transaction has failed. If the database denies the
+   * DELETE, this method remembers that, because the privileges in a tenant's database cannot be
+   * checked at start. When the record is then retried, no removal is attempted, so the record keeps
+   * its inbox row.
    */
   private boolean remove(List<UUID> ids) {
     try {
@@ -239,9 +258,10 @@ final class ManualAcks {
   }
 
   /**
-   * Writes the inbox rows of records that were acknowledged only after their rows had been removed. It uses a new transaction. It does
-   * nothing inside another transaction, because it could wait for an inbox row or a connection that the other transaction holds. A
-   * failure is only logged, because it must not prevent the acknowledgment.
+   * Writes the inbox rows of records that were acknowledged only after their rows had been removed.
+   * It uses a new transaction. It does nothing inside another transaction, because it could wait
+   * for an inbox row or a connection that the other transaction holds. A failure is only logged,
+   * because it must not prevent the acknowledgment.
    */
   private void recordLate(List<UUID> ids) {
     try {

@@ -13,7 +13,9 @@ import org.outboxconnect.spring.internal.ConsumerStates;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
- * Finds listeners that share a Kafka group or a consumer name in the inbox, so that each misses the records that the other has applied. A record's ID in the inbox is derived from its topic too, so a shared name is harmless unless the listeners also share a topic.
+ * Finds listeners that share a Kafka group or a consumer name in the inbox, so that each misses the
+ * records that the other has applied. A record's ID in the inbox is derived from its topic too, so
+ * a shared name is harmless unless the listeners also share a topic.
  */
 final class SharedNames {
   private static final Pattern FIXED_START = Pattern.compile("\\^?([\\w.-]*)(?![?*{])");
@@ -55,7 +57,8 @@ final class SharedNames {
         own.bindings.containsKey(theirs.method().method)
             && ours.method().beanClass.equals(theirs.method().beanClass);
     if (sharesGroup ? isSame : !sharesName) {
-      return false; // There is no conflict: either the listeners share no name, or they are two consumers of the same method in one group.
+      return false; // There is no conflict: either the listeners share no name, or they are two
+      // consumers of the same method in one group.
     } else if (!partitions(own).isEmpty() && !partitions(other).isEmpty()) {
       return !Collections.disjoint(partitions(own), partitions(other));
     }
@@ -69,8 +72,8 @@ final class SharedNames {
   }
 
   /**
-   * Returns the prefix with which every match of a pattern begins. A dot in the returned prefix stands for any
-   * character.
+   * Returns the prefix with which every match of a pattern begins. A dot in the returned prefix
+   * stands for any character.
    */
   private static String startOf(Pattern pattern) {
     Matcher start = FIXED_START.matcher(pattern.pattern().replace("\\.", "."));

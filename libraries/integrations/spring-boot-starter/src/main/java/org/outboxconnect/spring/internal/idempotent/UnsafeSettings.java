@@ -27,7 +27,8 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
 /**
  * Finds the settings that could commit an inbox row although the listener's work is incomplete. It
  * accepts only the properties and adapters that {@code ListenerModesIT} or {@code IdempotentIT}
- * tests, so it also reports the use of any property or adapter that a later version of Spring Kafka adds.
+ * tests, so it also reports the use of any property or adapter that a later version of Spring Kafka
+ * adds.
  */
 final class UnsafeSettings {
   private static final Set<String> PROVEN_PROPERTIES =
@@ -83,7 +84,9 @@ final class UnsafeSettings {
     }
     if (Singletons.anyMatch(beans, KafkaOperations.class, each -> each.isTransactional())
         || Singletons.anyMatch(beans, ProducerFactory.class, each -> each.transactionCapable())) {
-      problems.add(KAFKA_TRANSACTIONS); // A template's Kafka transaction commits after the database transaction, so it can still abort when the inbox row is already committed.
+      problems.add(KAFKA_TRANSACTIONS); // A template's Kafka transaction commits after the database
+      // transaction, so it can still abort when the inbox row is already
+      // committed.
     }
     if (Stream.of(properties.getAdviceChain()).anyMatch(TransactionInterceptor.class::isInstance)) {
       problems.add(OUTER_TRANSACTION);

@@ -27,10 +27,16 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
-/** Finds the {@link InboxEventListener} methods and runs one consumer for each consumer name that they declare. */
+/**
+ * Finds the {@link InboxEventListener} methods and runs one consumer for each consumer name that
+ * they declare.
+ */
 final class AnnotatedListeners implements SmartInitializingSingleton, SmartLifecycle {
 
-  /** The lifecycle phase in which the consumers start and stop. It is the phase that Spring Kafka's containers use. */
+  /**
+   * The lifecycle phase in which the consumers start and stop. It is the phase that Spring Kafka's
+   * containers use.
+   */
   static final int PHASE = DEFAULT_PHASE - 100;
 
   private final ConfigurableApplicationContext context;

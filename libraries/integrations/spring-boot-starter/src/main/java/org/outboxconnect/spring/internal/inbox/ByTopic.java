@@ -7,7 +7,9 @@ import java.util.stream.Collectors;
 import org.outboxconnect.client.consumer.InboxMessage;
 
 /**
- * Passes each message of a redrive to the listeners of its topic. A {@link Subscription} combines some topics with their listeners. The routing is needed because these subscriptions belong to one Kafka group, and so share a dead-letter topic, which mixes the messages of all their topics.
+ * Passes each message of a redrive to the listeners of its topic. A {@link Subscription} combines
+ * some topics with their listeners. The routing is needed because these subscriptions belong to one
+ * Kafka group, and so share a dead-letter topic, which mixes the messages of all their topics.
  */
 record ByTopic(List<Subscription> subscriptions) implements Dispatch {
 

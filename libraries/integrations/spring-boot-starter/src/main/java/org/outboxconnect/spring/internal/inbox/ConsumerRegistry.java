@@ -34,7 +34,11 @@ import org.outboxconnect.spring.internal.ReactiveWork;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.ApplicationContext;
 
-/** Holds all inbox consumers that the starter manages, whether they were declared with {@code @InboxEventListener} or with a {@code @KafkaListener} that uses {@code inboxContainerFactory}. */
+/**
+ * Holds all inbox consumers that the starter manages, whether they were declared with
+ * {@code @InboxEventListener} or with a {@code @KafkaListener} that uses {@code
+ * inboxContainerFactory}.
+ */
 final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
 
   private final ListenerProperties properties;
@@ -130,7 +134,10 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     Optional.ofNullable(properties.redriveInterval()).ifPresent(builder::redriveEvery);
     Optional.ofNullable(contexts.of(dispatch)).ifPresent(builder::context);
     if (traced.isPresent()) {
-      builder.tracing(InboxTracing.off()); // The handler already has a span. With a global OpenTelemetry instance, the consumer's own tracing would add a second span.
+      builder.tracing(
+          InboxTracing
+              .off()); // The handler already has a span. With a global OpenTelemetry instance, the
+      // consumer's own tracing would add a second span.
     }
     builder.listener(metrics(subscription.name()));
     application.getBeanProvider(IdFunction.class).ifAvailable(builder::idFunction);
@@ -139,8 +146,12 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
   }
 
   /**
-   * Decides what to do after a failure. The listener annotation's attributes {@code retryOn}, {@code waitOn} and {@code deadLetterOn} take precedence over the failure policy.
-   * If deserialization has failed, the attributes are first matched against the deserializer's own exception. They are matched against the {@link DeserializationFailure} that wraps it only if the policy does not say to wait. A rule for invalid payloads therefore does not apply to an outage of a schema registry.
+   * Decides what to do after a failure. The listener annotation's attributes {@code retryOn},
+   * {@code waitOn} and {@code deadLetterOn} take precedence over the failure policy. If
+   * deserialization has failed, the attributes are first matched against the deserializer's own
+   * exception. They are matched against the {@link DeserializationFailure} that wraps it only if
+   * the policy does not say to wait. A rule for invalid payloads therefore does not apply to an
+   * outage of a schema registry.
    */
   static FailureAction action(
       Dispatch dispatch, FailurePolicy policy, InboxMessage message, Throwable failure) {

@@ -19,7 +19,9 @@ import org.springframework.beans.factory.ObjectProvider;
 final class ConsumerSpans implements ConsumerRegistry.Tracing {
 
   /**
-   * The age above which an event starts a new trace that only links to the writer's trace, instead of continuing it. By that age, tracing back ends have stopped waiting for further spans of the writer's trace.
+   * The age above which an event starts a new trace that only links to the writer's trace, instead
+   * of continuing it. By that age, tracing back ends have stopped waiting for further spans of the
+   * writer's trace.
    */
   private static final Duration ONE_TRACE = Duration.ofMinutes(1);
 

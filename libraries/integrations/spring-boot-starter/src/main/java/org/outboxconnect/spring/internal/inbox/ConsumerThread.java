@@ -21,7 +21,8 @@ final class ConsumerThread {
     this.consumer = consumer;
     this.creatingTopic = createTopic;
     thread = new Thread(() -> run(createTopic), "inbox-poll-" + subscription.name());
-    thread.setDaemon(false); // a non-daemon thread keeps the JVM running if the application has no web server
+    thread.setDaemon(
+        false); // a non-daemon thread keeps the JVM running if the application has no web server
   }
 
   void start() {

@@ -22,7 +22,8 @@ final class DeadLetterTopics {
   private DeadLetterTopics() {}
 
   /**
-   * Waits for the brokers, then creates the topic unless it exists. If Kafka refuses to create the topic, that is only logged, because the consumer later checks the topic itself.
+   * Waits for the brokers, then creates the topic unless it exists. If Kafka refuses to create the
+   * topic, that is only logged, because the consumer later checks the topic itself.
    */
   static void create(Subscription subscription) throws InterruptedException {
     String topic = subscription.deadLetterTopic();

@@ -19,15 +19,18 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. Spring Kafka sends the reply when the method returns. An ordinary listener's transaction has committed by then, but the inbox transaction is still open, so the reply has to be deferred. A
- * reply to one of {@code outbox.kafka.topics} is written in the inbox transaction instead.
+ * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. Spring
+ * Kafka sends the reply when the method returns. An ordinary listener's transaction has committed
+ * by then, but the inbox transaction is still open, so the reply has to be deferred. A reply to one
+ * of {@code outbox.kafka.topics} is written in the inbox transaction instead.
  */
 final class DeferredReplies implements MethodInterceptor {
 
   private DeferredReplies() {}
 
   /**
-   * Defers the replies of a listener. A transactional template is left unchanged, because its Kafka transaction already commits after the database transaction.
+   * Defers the replies of a listener. A transactional template is left unchanged, because its Kafka
+   * transaction already commits after the database transaction.
    */
   static void install(MessagingMessageListenerAdapter<?, ?> adapter) {
     if (SpringInternals.REPLY_TEMPLATE.on(adapter) instanceof KafkaTemplate<?, ?> template
@@ -50,13 +53,16 @@ final class DeferredReplies implements MethodInterceptor {
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
           @Override
-          public void afterCompletion(int status) { // Used instead of afterCommit, which is skipped if another callback throws.
+          public void afterCompletion(
+              int status) { // Used instead of afterCommit, which is skipped if another callback
+            // throws.
             if (status == STATUS_COMMITTED) {
               send(call);
             }
           }
         });
-    return new CompletableFuture<>(); // This future never completes, which is harmless because Spring Kafka ignores the result of the send.
+    return new CompletableFuture<>(); // This future never completes, which is harmless because
+    // Spring Kafka ignores the result of the send.
   }
 
   private static boolean goesToOutbox(MethodInvocation call) {

@@ -3,7 +3,9 @@ package org.outboxconnect.spring.internal.inbox;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A payload could not be turned into the listener's parameter. The cause is kept, because it decides whether the consumer waits for a dependency, such as a schema registry. The cause's message may quote the payload, so the cause is not recorded in tracing spans.
+ * A payload could not be turned into the listener's parameter. The cause is kept, because it
+ * decides whether the consumer waits for a dependency, such as a schema registry. The cause's
+ * message may quote the payload, so the cause is not recorded in tracing spans.
  */
 final class DeserializationFailure extends IllegalArgumentException {
 

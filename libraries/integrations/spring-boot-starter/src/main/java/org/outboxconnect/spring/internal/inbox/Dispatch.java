@@ -15,7 +15,8 @@ interface Dispatch extends MessageHandler {
   }
 
   /**
-   * Whether several threads may call the listeners. It is false for a {@code @KafkaListener}, whose deserializers may be used by only one thread.
+   * Whether several threads may call the listeners. It is false for a {@code @KafkaListener}, whose
+   * deserializers may be used by only one thread.
    */
   default boolean allowsParallelKeys() {
     return false;

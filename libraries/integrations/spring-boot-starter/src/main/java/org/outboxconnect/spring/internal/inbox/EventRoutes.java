@@ -13,7 +13,10 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.spring.internal.EventClass;
 import org.springframework.core.annotation.MergedAnnotations;
 
-/** The routes of a listener method. A route is a topic and an event type that the method handles, and maps to the class into which those events are deserialized. */
+/**
+ * The routes of a listener method. A route is a topic and an event type that the method handles,
+ * and maps to the class into which those events are deserialized.
+ */
 final class EventRoutes {
 
   /** A topic and an event type. A null type stands for every type. */
@@ -28,7 +31,8 @@ final class EventRoutes {
    * Derives the routes of a listener method, and refuses invalid ones.
    *
    * @param parameter the class of the event parameter; {@code byte[]} if there is none
-   * @param refuse creates the exception for an invalid method; its argument describes the problem, and completes a sentence that begins with the method's name
+   * @param refuse creates the exception for an invalid method; its argument describes the problem,
+   *     and completes a sentence that begins with the method's name
    */
   EventRoutes(
       Class<?> parameter,
@@ -60,7 +64,8 @@ final class EventRoutes {
     }
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
-      // If a subtype inherits its event type, deserialize its events as the supertype. The event type does not identify the subtype then, so only the JSON mapper can choose it.
+      // If a subtype inherits its event type, deserialize its events as the supertype. The event
+      // type does not identify the subtype then, so only the JSON mapper can choose it.
       Class<?> readAs =
           event
               .flatMap(EventClass::typeInheritedFrom)
@@ -142,7 +147,12 @@ final class EventRoutes {
   /** Returns the class as which a message is read; null if the method does not take the message. */
   @Nullable Class<?> classOf(InboxMessage message) {
     Class<?> any = classes.get(new Route(message.topic(), null));
-    String javaType = message.headers().get("__TypeId__"); // a KafkaTemplate's JSON serializer puts the payload's class name in this header
+    String javaType =
+        message
+            .headers()
+            .get(
+                "__TypeId__"); // a KafkaTemplate's JSON serializer puts the payload's class name in
+    // this header
     String type =
         message.eventType() == null && javaType != null
             ? javaType.replaceFirst(".*[.$]", "")
@@ -151,7 +161,8 @@ final class EventRoutes {
   }
 
   /**
-   * Finds an event type that one of this method's event classes lists in {@code formerTypes}, and that the other listener method reads as a different event class.
+   * Finds an event type that one of this method's event classes lists in {@code formerTypes}, and
+   * that the other listener method reads as a different event class.
    */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()

@@ -11,14 +11,18 @@ final class EventTime {
 
   private EventTime() {}
 
-  /** Reads the time from the header {@code createdAt}. If that header is missing or invalid, it uses the timestamp in the event ID, provided that the ID is a version 7 UUID. */
+  /**
+   * Reads the time from the header {@code createdAt}. If that header is missing or invalid, it uses
+   * the timestamp in the event ID, provided that the ID is a version 7 UUID.
+   */
   static Optional<Instant> of(InboxMessage message) {
     String header = message.headers().get("createdAt");
     if (header != null) {
       try {
         return Optional.of(Instant.parse(header));
       } catch (DateTimeParseException otherFormat) {
-        // Fall back to the event ID, because another producer may use the same header name for a value in another format.
+        // Fall back to the event ID, because another producer may use the same header name for a
+        // value in another format.
       }
     }
     UUID id = message.id();

@@ -13,7 +13,10 @@ record FailureRules(Map<Class<?>, FailureAction> actions) {
   private static final int MAX_CAUSES = 20;
 
   /**
-   * Reads the rules of an annotation. If the annotation gives an exception class two different actions, this method throws the exception that {@code refuse} creates. The argument of {@code refuse} describes the problem, and completes a sentence that begins with the listener method's name.
+   * Reads the rules of an annotation. If the annotation gives an exception class two different
+   * actions, this method throws the exception that {@code refuse} creates. The argument of {@code
+   * refuse} describes the problem, and completes a sentence that begins with the listener method's
+   * name.
    */
   static FailureRules of(InboxEventListener listener, Function<String, RuntimeException> refuse) {
     Map<Class<?>, FailureAction> actions = new HashMap<>();

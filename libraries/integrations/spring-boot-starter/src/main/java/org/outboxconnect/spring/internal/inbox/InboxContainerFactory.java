@@ -37,7 +37,10 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. It lets the application's default factory build a container, and takes the listener and the settings from that container without ever starting it. This way, the default factory's converter, filter and settings still apply.
+ * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. It lets the application's
+ * default factory build a container, and takes the listener and the settings from that container
+ * without ever starting it. This way, the default factory's converter, filter and settings still
+ * apply.
  */
 final class InboxContainerFactory
     implements KafkaListenerContainerFactory<MessageListenerContainer> {
@@ -162,7 +165,9 @@ final class InboxContainerFactory
       DeferredReplies.install(replying);
     }
     Method method = endpoint.getMethod();
-    if (method == null) { // the listener is a class with @KafkaHandler methods, so there is no single method to check
+    if (method
+        == null) { // the listener is a class with @KafkaHandler methods, so there is no single
+      // method to check
       return;
     }
     if (List.of(method.getParameterTypes()).contains(Consumer.class)) {

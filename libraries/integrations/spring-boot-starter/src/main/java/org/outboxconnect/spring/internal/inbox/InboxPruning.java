@@ -84,12 +84,16 @@ final class InboxPruning implements HousekeepingTask {
             subscriptions.isEmpty() && !readers.isEmpty() ? Set.of() : dataSources.get());
     readers.forEach(reader -> databases.add(reader.database()));
     for (DataSource database : databases) {
-      pruner(kafka, sources, database).prune(); // if pruning is unsafe, the pruner deletes nothing and logs the reason
+      pruner(kafka, sources, database)
+          .prune(); // if pruning is unsafe, the pruner deletes nothing and logs the reason
     }
   }
 
   /**
-   * Whether the Kafka cluster of an {@code @Idempotent} listener could redeliver events whose inbox rows would be pruned. If so, it logs the reasons. A listener that reads another cluster than the pruner needs this separate check, because a topic of the same name has its own retention there.
+   * Whether the Kafka cluster of an {@code @Idempotent} listener could redeliver events whose inbox
+   * rows would be pruned. If so, it logs the reasons. A listener that reads another cluster than
+   * the pruner needs this separate check, because a topic of the same name has its own retention
+   * there.
    */
   private boolean canBeRedelivered(Reader reader) throws SQLException {
     List<PruneReason> reasons =

@@ -30,7 +30,11 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Tells the {@link ListenerGuard} which database and isolation level a transactional method or a transaction template asks for. The guard fails a listener if its inbox transaction cannot provide them. This class wraps parts of the application's beans, because Spring has no callback for joining a transaction. Spring's {@code validateExistingTransaction} is not used, because it would affect the application's other transactions too.
+ * Tells the {@link ListenerGuard} which database and isolation level a transactional method or a
+ * transaction template asks for. The guard fails a listener if its inbox transaction cannot provide
+ * them. This class wraps parts of the application's beans, because Spring has no callback for
+ * joining a transaction. Spring's {@code validateExistingTransaction} is not used, because it would
+ * affect the application's other transactions too.
  */
 final class JoinObserver implements BeanPostProcessor {
 
@@ -48,7 +52,8 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Starts observing the existing beans and all beans that are created later. It is called only if the application has inbox listeners.
+   * Starts observing the existing beans and all beans that are created later. It is called only if
+   * the application has inbox listeners.
    */
   static void install(ConfigurableBeanFactory beans, ListenerGuard guard, DataSource primary) {
     SpringInternals.MANAGER_NAME.verify();
@@ -64,7 +69,9 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Checks that a transaction interceptor asks its {@code TransactionAttributeSource} at each call, even if that source has been replaced. This observer relies on that, because it sees the calls by replacing the source with a wrapper.
+   * Checks that a transaction interceptor asks its {@code TransactionAttributeSource} at each call,
+   * even if that source has been replaced. This observer relies on that, because it sees the calls
+   * by replacing the source with a wrapper.
    */
   static void verify(TransactionInterceptor interceptor) {
     ProxyFactory proxies = new ProxyFactory((Runnable) () -> {});
@@ -187,7 +194,8 @@ final class JoinObserver implements BeanPostProcessor {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
       if (qualifier.isEmpty()
           && SpringInternals.MANAGER_NAME.on(interceptor) instanceof String name) {
-        qualifier = name; // Use the interceptor's default manager, which a repository's transactionManagerRef can set, for example.
+        qualifier = name; // Use the interceptor's default manager, which a repository's
+        // transactionManagerRef can set, for example.
       }
       TransactionManager manager =
           qualifier.isEmpty()

@@ -24,7 +24,10 @@ public final class KafkaRecords {
   private final Deserializer<?> keys;
   private final Deserializer<?> values;
 
-  /** Creates a converter that uses the consumer factory's deserializers. Where the factory has none, it creates the deserializer that the Kafka settings name. */
+  /**
+   * Creates a converter that uses the consumer factory's deserializers. Where the factory has none,
+   * it creates the deserializer that the Kafka settings name.
+   */
   public KafkaRecords(ConsumerFactory<?, ?> consumers, Map<String, Object> kafka) {
     keys = deserializer(consumers.getKeyDeserializer(), kafka, true);
     values = deserializer(consumers.getValueDeserializer(), kafka, false);
@@ -73,8 +76,8 @@ public final class KafkaRecords {
   }
 
   /**
-   * Throws if an {@code ErrorHandlingDeserializer} has failed. That deserializer returns null instead of throwing,
-   * and reports its failure in a header.
+   * Throws if an {@code ErrorHandlingDeserializer} has failed. That deserializer returns null
+   * instead of throwing, and reports its failure in a header.
    */
   private static void requireDeserialized(ConsumerRecord<?, ?> record, InboxMessage message) {
     for (String header :

@@ -14,7 +14,9 @@ import org.outboxconnect.spring.internal.migrations.Migrations;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Sets up what must be in place before a listener's transaction begins: the application's {@code MessageContext} beans, and the listener's own transaction attributes. A message context sets thread state for one message, such as the current tenant.
+ * Sets up what must be in place before a listener's transaction begins: the application's {@code
+ * MessageContext} beans, and the listener's own transaction attributes. A message context sets
+ * thread state for one message, such as the current tenant.
  */
 final class ListenerContexts {
 
@@ -29,7 +31,10 @@ final class ListenerContexts {
     this.transactions = transactions;
   }
 
-  /** Checks the transaction managers of a consumer, and installs an inbox in each of their databases other than the primary one. */
+  /**
+   * Checks the transaction managers of a consumer, and installs an inbox in each of their databases
+   * other than the primary one.
+   */
   synchronized void prepare(Dispatch dispatch) {
     if (prepared.add(transactions.dataSource(""))) {
       transactions.observeTransactionalBeans();
@@ -55,7 +60,8 @@ final class ListenerContexts {
   }
 
   /**
-   * Returns the combined context of a consumer. The result is null if the consumer needs no context. Such a consumer may apply a whole poll in one transaction.
+   * Returns the combined context of a consumer. The result is null if the consumer needs no
+   * context. Such a consumer may apply a whole poll in one transaction.
    */
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =
@@ -67,7 +73,8 @@ final class ListenerContexts {
     return contexts.stream().reduce(ListenerContexts::nested).orElse(null);
   }
 
-  @SuppressWarnings("try") // the try statements only close their resources, and do not otherwise use them
+  @SuppressWarnings(
+      "try") // the try statements only close their resources, and do not otherwise use them
   private static MessageContext nested(MessageContext outer, MessageContext inner) {
     return message -> {
       AutoCloseable first = outer.open(message);

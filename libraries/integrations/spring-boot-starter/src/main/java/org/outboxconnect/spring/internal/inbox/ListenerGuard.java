@@ -28,13 +28,17 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Fails a listener that asks for something that its transaction cannot provide: a stricter isolation level, another database of a routing data source, or a snapshot that is taken after a table lock. The inbox transaction begins before its listener is called, so such a request comes too late, and without this guard it would be silently ignored.
+ * Fails a listener that asks for something that its transaction cannot provide: a stricter
+ * isolation level, another database of a routing data source, or a snapshot that is taken after a
+ * table lock. The inbox transaction begins before its listener is called, so such a request comes
+ * too late, and without this guard it would be silently ignored.
  */
 final class ListenerGuard {
 
   /**
    * Finds the tables that this transaction has locked with LOCK TABLE. DDL takes such locks too,
-   * but the query excludes those. It recognizes them because DDL also writes the table's row in {@code pg_class}, so that the age of that row's {@code xmin} is not positive.
+   * but the query excludes those. It recognizes them because DDL also writes the table's row in
+   * {@code pg_class}, so that the age of that row's {@code xmin} is not positive.
    */
   private static final String HAS_LOCKED_TABLE =
       """
@@ -43,7 +47,9 @@ final class ListenerGuard {
         AND relkind IN ('r', 'p') AND relpersistence <> 't'
         AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')""";
 
-  @SuppressWarnings("ThreadLocalUsage") // not static, because each application context needs its own; the value is removed after use
+  @SuppressWarnings(
+      "ThreadLocalUsage") // not static, because each application context needs its own; the value
+  // is removed after use
   private final ThreadLocal<@Nullable Call> running = new ThreadLocal<>();
 
   private final Map<DataSource, Integer> defaultIsolations = new ConcurrentHashMap<>();
@@ -56,7 +62,10 @@ final class ListenerGuard {
     final ListenerTransaction declared;
 
     /**
-     * The routing data source whose selected database must not change during the call. It is null if there is no router to watch. For a listener with its own {@code @Transactional}, it also becomes null at the first statement, because from then on a change of the router's lookup key would have no effect anyway.
+     * The routing data source whose selected database must not change during the call. It is null
+     * if there is no router to watch. For a listener with its own {@code @Transactional}, it also
+     * becomes null at the first statement, because from then on a change of the router's lookup key
+     * would have no effect anyway.
      */
     @Nullable AbstractRoutingDataSource router;
 
@@ -75,7 +84,8 @@ final class ListenerGuard {
               .filter(
                   any -> !declared.isDeclared() || source instanceof LazyConnectionDataSourceProxy);
       this.target = found.flatMap(DataSources::currentTarget);
-      // Ask the router for its target a second time, and do not watch the router if the answers differ. A router that balances load chooses another target each time.
+      // Ask the router for its target a second time, and do not watch the router if the answers
+      // differ. A router that balances load chooses another target each time.
       this.router =
           found.filter(each -> DataSources.currentTarget(each).equals(target)).orElse(null);
     }
@@ -164,7 +174,9 @@ final class ListenerGuard {
   }
 
   /**
-   * Refuses a listener that has locked a table at REPEATABLE READ or above. On PostgreSQL, the insert into the inbox takes the transaction's snapshot before the listener runs. The snapshot is therefore older than the lock, and the listener could read outdated rows despite the lock.
+   * Refuses a listener that has locked a table at REPEATABLE READ or above. On PostgreSQL, the
+   * insert into the inbox takes the transaction's snapshot before the listener runs. The snapshot
+   * is therefore older than the lock, and the listener could read outdated rows despite the lock.
    */
   private void requireNoTableLock(DataSource source, Connection connection, int declared)
       throws SQLException {

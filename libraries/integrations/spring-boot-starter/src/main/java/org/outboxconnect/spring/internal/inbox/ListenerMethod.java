@@ -171,7 +171,11 @@ final class ListenerMethod {
     return transaction;
   }
 
-  /** Throws if this method accepts an event type as a former name of its event class, while the other method reads that type as a different event class. Both methods would then get events that are meant for only one of them. */
+  /**
+   * Throws if this method accepts an event type as a former name of its event class, while the
+   * other method reads that type as a different event class. Both methods would then get events
+   * that are meant for only one of them.
+   */
   void requireDistinctTypes(ListenerMethod other) {
     routes
         .reusedFormerType(other.routes)
@@ -188,7 +192,8 @@ final class ListenerMethod {
   }
 
   /**
-   * Whether the method takes a message. A message without an event type counts as taken, because it may be meant for this method, and so must not be skipped silently.
+   * Whether the method takes a message. A message without an event type counts as taken, because it
+   * may be meant for this method, and so must not be skipped silently.
    */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())

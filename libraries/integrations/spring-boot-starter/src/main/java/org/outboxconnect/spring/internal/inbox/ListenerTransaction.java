@@ -20,7 +20,8 @@ import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute
 import org.springframework.transaction.interceptor.TransactionAttribute;
 
 /**
- * The attributes that a listener's {@code @Transactional} requests. The starter begins the inbox transaction with these attributes, and the listener then joins that transaction.
+ * The attributes that a listener's {@code @Transactional} requests. The starter begins the inbox
+ * transaction with these attributes, and the listener then joins that transaction.
  *
  * @param manager the qualifier of the transaction manager; empty for the primary one
  * @param isDeclared false if the method has no annotation
@@ -52,7 +53,8 @@ record ListenerTransaction(
   /**
    * Reads a method's annotations, and refuses those that the inbox transaction cannot honour.
    *
-   * @param refuse creates the exception for an invalid method; its argument describes the problem, and completes a sentence that begins with the method's name
+   * @param refuse creates the exception for an invalid method; its argument describes the problem,
+   *     and completes a sentence that begins with the method's name
    */
   static ListenerTransaction of(
       Method method,
@@ -112,7 +114,8 @@ record ListenerTransaction(
 
   /**
    * Whether {@code noRollbackFor} names what the method threw, so that the event counts as applied.
-   * Any other exception, including a checked exception, rolls the transaction back, because the event will be retried.
+   * Any other exception, including a checked exception, rolls the transaction back, because the
+   * event will be retried.
    */
   boolean commitsAfter(Throwable thrown, Object event) {
     List<RollbackRuleAttribute> rules = new ArrayList<>(rollbackRules);

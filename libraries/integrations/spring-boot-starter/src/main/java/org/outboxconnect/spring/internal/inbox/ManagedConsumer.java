@@ -5,7 +5,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.outboxconnect.client.consumer.ConsumerState;
 
-/** Starts and stops the consumer threads of one {@link Subscription}. A stopped instance can be started again. */
+/**
+ * Starts and stops the consumer threads of one {@link Subscription}. A stopped instance can be
+ * started again.
+ */
 final class ManagedConsumer {
 
   private final Subscription subscription;

@@ -41,7 +41,9 @@ final class SpringTransactionRunner implements TransactionRunner {
   private final Map<String, Target> named = new ConcurrentHashMap<>();
   private final ListenerGuard guard = new ListenerGuard();
 
-  @SuppressWarnings("ThreadLocalUsage") // not static, because each application context needs its own; the value is removed after use
+  @SuppressWarnings(
+      "ThreadLocalUsage") // not static, because each application context needs its own; the value
+  // is removed after use
   private final ThreadLocal<@Nullable Target> selected = new ThreadLocal<>();
 
   private record Target(
@@ -54,7 +56,10 @@ final class SpringTransactionRunner implements TransactionRunner {
     }
   }
 
-  /** Creates a runner that looks up the transaction manager and the data source only on first use, because an application that only publishes events may not have those beans. */
+  /**
+   * Creates a runner that looks up the transaction manager and the data source only on first use,
+   * because an application that only publishes events may not have those beans.
+   */
   SpringTransactionRunner(BeanFactory beans) {
     this.beans = beans;
     primary =
@@ -72,7 +77,10 @@ final class SpringTransactionRunner implements TransactionRunner {
     return target == null ? primary.get() : target;
   }
 
-  /** Returns the transaction manager with this bean name or qualifier, together with its data source. An empty name selects the primary manager. */
+  /**
+   * Returns the transaction manager with this bean name or qualifier, together with its data
+   * source. An empty name selects the primary manager.
+   */
   private Target resolve(String name) {
     return name.isEmpty() ? primary.get() : named.computeIfAbsent(name, this::lookUp);
   }
@@ -118,8 +126,8 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Lets the {@link ListenerGuard} observe the application's transactional beans. Call it once, when the first
-   * listener is registered.
+   * Lets the {@link ListenerGuard} observe the application's transactional beans. Call it once,
+   * when the first listener is registered.
    */
   void observeTransactionalBeans() {
     if (beans instanceof ConfigurableBeanFactory factory) {
@@ -205,13 +213,20 @@ final class SpringTransactionRunner implements TransactionRunner {
         });
   }
 
-  /** Writes pending JPA changes, so that a failure to write them is attributed to the event whose listener made them. */
+  /**
+   * Writes pending JPA changes, so that a failure to write them is attributed to the event whose
+   * listener made them.
+   */
   private void flush() {
     TransactionStatus participant = current().manager.getTransaction(CURRENT);
     try {
       participant.flush();
     } finally {
-      current().manager.commit(participant); // This commits nothing. It only ends this method's participation in the surrounding transaction.
+      current()
+          .manager
+          .commit(
+              participant); // This commits nothing. It only ends this method's participation in the
+      // surrounding transaction.
     }
   }
 }

@@ -14,7 +14,10 @@ import org.springframework.core.type.classreading.MetadataReaderFactory;
 import org.springframework.core.type.filter.AssignableTypeFilter;
 import org.springframework.util.ClassUtils;
 
-/** Finds the concrete event classes whose instances can be passed to a listener method's event parameter. */
+/**
+ * Finds the concrete event classes whose instances can be passed to a listener method's event
+ * parameter.
+ */
 final class Subtypes {
 
   private final List<String> applicationPackages;
@@ -28,7 +31,8 @@ final class Subtypes {
   }
 
   /**
-   * The concrete classes among a type and its subtypes. If the type is not sealed, its subtypes are found by scanning the type's own package and the application's packages.
+   * The concrete classes among a type and its subtypes. If the type is not sealed, its subtypes are
+   * found by scanning the type's own package and the application's packages.
    */
   Set<Class<?>> of(Class<?> type) {
     Set<Class<?>> found = new LinkedHashSet<>();

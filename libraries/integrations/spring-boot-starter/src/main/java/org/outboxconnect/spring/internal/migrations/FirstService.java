@@ -7,9 +7,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Detects that this service is about to use an outbox that another service has created, in a schema outside this service's search path. If two services shared an outbox, the relay of one service would park the records of the other.
+ * Detects that this service is about to use an outbox that another service has created, in a schema
+ * outside this service's search path. If two services shared an outbox, the relay of one service
+ * would park the records of the other.
  *
- * <p>A service is identified by the first schema of its search path. When the starter creates the outbox, it records that schema in an SQL comment on the index {@code outbox_pkey}, because every role can read comments.
+ * <p>A service is identified by the first schema of its search path. When the starter creates the
+ * outbox, it records that schema in an SQL comment on the index {@code outbox_pkey}, because every
+ * role can read comments.
  */
 record FirstService(JdbcTemplate jdbc, String outboxSchema) {
 
@@ -22,7 +26,10 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
       FROM pg_catalog.pg_namespace AS home JOIN pg_catalog.pg_class AS class ON relnamespace = home.oid
       WHERE nspname = ? AND relname = 'outbox_pkey'""";
 
-  /** Returns the first schema of the search path, which identifies this service. The schema need not exist yet, because the application may create it later in its start. */
+  /**
+   * Returns the first schema of the search path, which identifies this service. The schema need not
+   * exist yet, because the application may create it later in its start.
+   */
   private static final String OWN_SCHEMA =
       """
       SELECT CASE WHEN first IN ('$user', '') THEN coalesce(current_schema(), '')::text ELSE first END
@@ -42,7 +49,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   }
 
   /**
-   * Returns a function that gives the SQL to run after each migration. After version 1, that SQL records this service as the outbox's creator, so only a first installation records it.
+   * Returns a function that gives the SQL to run after each migration. After version 1, that SQL
+   * records this service as the outbox's creator, so only a first installation records it.
    */
   IntFunction<String> record() {
     String statement = jdbc.queryForObject(WRITE, String.class, MARK + ownSchema());
@@ -50,8 +58,8 @@ record FirstService(JdbcTemplate jdbc, String outboxSchema) {
   }
 
   /**
-   * Refuses an outbox that was provably created for another service, and logs a warning if the outbox may belong to another service.
-   * Returns whether the schema has an outbox.
+   * Refuses an outbox that was provably created for another service, and logs a warning if the
+   * outbox may belong to another service. Returns whether the schema has an outbox.
    */
   boolean check() {
     List<Seen> found = read();

@@ -19,14 +19,20 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Finds the outbox and the inbox in the database when the application starts. It fills in the {@code outbox.*} properties that say where they are, and checks that the configured outbox exists. */
+/**
+ * Finds the outbox and the inbox in the database when the application starts. It fills in the
+ * {@code outbox.*} properties that say where they are, and checks that the configured outbox
+ * exists.
+ */
 final class Installation {
 
   private static final Log LOG = LogFactory.getLog(Installation.class);
 
   /**
    * Checks that the outbox's append function exists. It does not look for the table, because the
-   * writer calls only functions, and the functions can exist without the table: an adopted table (an application's own table that forwards its inserts to an outbox) keeps its functions even after it is dropped.
+   * writer calls only functions, and the functions can exist without the table: an adopted table
+   * (an application's own table that forwards its inserts to an outbox) keeps its functions even
+   * after it is dropped.
    */
   private static final String HAS_WRITE_FUNCTION =
       """
@@ -40,7 +46,10 @@ final class Installation {
   private final @Nullable String preferredSchema;
   private boolean isReadable = true;
 
-  /** The schema that this class has chosen for the outbox. It is null if {@code outbox.table} or the search path already determines the schema. */
+  /**
+   * The schema that this class has chosen for the outbox. It is null if {@code outbox.table} or the
+   * search path already determines the schema.
+   */
   private @Nullable String chosenSchema;
 
   Installation(DataSource dataSource, OutboxProperties properties) {
@@ -64,7 +73,9 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    isReadable = false; // Not always an error: an application that runs no migrations may start before its database is available.
+    isReadable =
+        false; // Not always an error: an application that runs no migrations may start before its
+    // database is available.
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
           "Cannot look for an existing outbox and inbox, so the migrations could create second ones. [Hint: start the database first]",
@@ -77,14 +88,22 @@ final class Installation {
                 cause.getClass().getName()));
   }
 
-  /** Looks for an outbox and an inbox outside the search path, and sets {@code outbox.table} and {@code outbox.inbox.schema} to their location. A location that the application has configured is kept. */
+  /**
+   * Looks for an outbox and an inbox outside the search path, and sets {@code outbox.table} and
+   * {@code outbox.inbox.schema} to their location. A location that the application has configured
+   * is kept.
+   */
   void locate() {
     locateOutbox();
     locateInbox();
   }
 
   /**
-   * Works like {@link #locate}, but locates the outbox or the inbox only if the database has exactly one installation of it. This method is for an application whose own connections may have another search path than the connection that is used here. If there are several installations, it chooses none, because the one in outbox_connect may belong to another service.
+   * Works like {@link #locate}, but locates the outbox or the inbox only if the database has
+   * exactly one installation of it. This method is for an application whose own connections may
+   * have another search path than the connection that is used here. If there are several
+   * installations, it chooses none, because the one in outbox_connect may belong to another
+   * service.
    */
   void locateUnlessSeveral() {
     if (homes(SchemaScripts.OUTBOX).size() == 1) {
@@ -96,7 +115,10 @@ final class Installation {
   }
 
   /**
-   * Whether the first installation is still incomplete. That is the case if the database has no inbox, and either has no outbox, or has an outbox of the latest schema version on the search path. A first installation commits the outbox before the inbox, so in the second case another instance may be about to commit the inbox, or may have crashed in between.
+   * Whether the first installation is still incomplete. That is the case if the database has no
+   * inbox, and either has no outbox, or has an outbox of the latest schema version on the search
+   * path. A first installation commits the outbox before the inbox, so in the second case another
+   * instance may be about to commit the inbox, or may have crashed in between.
    */
   boolean isFirstUnfinished() {
     Placement outbox = Placement.read(jdbc, SchemaScripts.OUTBOX);
@@ -120,7 +142,10 @@ final class Installation {
     }
   }
 
-  /** Returns the check that detects whether the outbox belongs to another service. The result is empty unless {@link #locate} has chosen the outbox's schema, and this service uses the outbox. */
+  /**
+   * Returns the check that detects whether the outbox belongs to another service. The result is
+   * empty unless {@link #locate} has chosen the outbox's schema, and this service uses the outbox.
+   */
   Optional<FirstService> firstService() {
     return Optional.ofNullable(chosenSchema)
         .filter(schema -> isReadable && properties.getMigrations().isOutbox())
@@ -155,7 +180,9 @@ final class Installation {
   }
 
   /**
-   * Returns the name of the outbox table in a schema, after validating the schema's name. Only letters, digits, underscores and hyphens are allowed, because the inbox accepts no other schema names. Such a name needs no quotes in {@code outbox.table}.
+   * Returns the name of the outbox table in a schema, after validating the schema's name. Only
+   * letters, digits, underscores and hyphens are allowed, because the inbox accepts no other schema
+   * names. Such a name needs no quotes in {@code outbox.table}.
    */
   private static String tableIn(String schema) {
     if (!schema.matches("[\\w-]{1,63}")) {

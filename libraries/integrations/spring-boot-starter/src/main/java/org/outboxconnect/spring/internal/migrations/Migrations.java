@@ -27,7 +27,10 @@ import org.springframework.beans.factory.InitializingBean;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Finds the outbox and the inbox in the database, and applies their missing migrations, when the bean is created. */
+/**
+ * Finds the outbox and the inbox in the database, and applies their missing migrations, when the
+ * bean is created.
+ */
 public final class Migrations implements InitializingBean {
 
   private static final Log LOG = LogFactory.getLog(Migrations.class);
@@ -60,7 +63,8 @@ public final class Migrations implements InitializingBean {
   private volatile boolean hasChangedOutbox;
 
   /**
-   * Whether the inbox's schema may have been derived from outbox.migrations.schema, because outbox.inbox.schema was not set. That choice considers only the primary database.
+   * Whether the inbox's schema may have been derived from outbox.migrations.schema, because
+   * outbox.inbox.schema was not set. That choice considers only the primary database.
    */
   private volatile boolean isInboxPlaced;
 
@@ -75,15 +79,19 @@ public final class Migrations implements InitializingBean {
     this.properties = properties;
   }
 
-  /** Sets the topics that a connector has to accept. They appear in the {@code outboxctl install} command that error messages suggest. */
+  /**
+   * Sets the topics that a connector has to accept. They appear in the {@code outboxctl install}
+   * command that error messages suggest.
+   */
   public Migrations withTopics(List<String> explicitTopics) {
     topics = List.copyOf(explicitTopics);
     return this;
   }
 
   /**
-   * Marks the migrations as not requested by the application, which is the case for an R2DBC application that does not set {@code outbox.migrations.schema}. They then perform only the first
-   * installation of a database, and a failure does not prevent the start.
+   * Marks the migrations as not requested by the application, which is the case for an R2DBC
+   * application that does not set {@code outbox.migrations.schema}. They then perform only the
+   * first installation of a database, and a failure does not prevent the start.
    */
   public Migrations unrequested() {
     isRequested = false;
@@ -116,7 +124,10 @@ public final class Migrations implements InitializingBean {
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
         migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
-        ofNewOutbox.ifPresent(FirstService::check); // check again, because another service may have created the outbox in the meantime
+        ofNewOutbox.ifPresent(
+            FirstService
+                ::check); // check again, because another service may have created the outbox in the
+        // meantime
         migrateInbox(dataSource);
       }
     } else if (installation.isReadable()) {
@@ -129,7 +140,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Runs the migrations only for a first installation. An existing installation is left alone, because the application's own migration tool may manage it, or it may be on a search path that only the application's own connections have.
+   * Runs the migrations only for a first installation. An existing installation is left alone,
+   * because the application's own migration tool may manage it, or it may be on a search path that
+   * only the application's own connections have.
    */
   private void installIfFirst(Installation installation) {
     if (installation.isFirstUnfinished()) {
@@ -178,7 +191,8 @@ public final class Migrations implements InitializingBean {
   }
 
   private void migrateOutbox(IntFunction<String> followUp) {
-    // Migrate only a table named outbox. A table with another name was created by hand, with the SQL function outbox_create.
+    // Migrate only a table named outbox. A table with another name was created by hand, with the
+    // SQL function outbox_create.
     Matcher table = DEFAULT_TABLE.matcher(properties.getTable());
     hasChangedOutbox =
         properties.getMigrations().isOutbox()
@@ -208,10 +222,13 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Refuses an additional database, one other than the application's primary database, whose inbox is in another schema than the one chosen for the primary
-   * database. An application uses the same inbox schema in all its databases, so the additional database's existing inbox would be abandoned.
+   * Refuses an additional database, one other than the application's primary database, whose inbox
+   * is in another schema than the one chosen for the primary database. An application uses the same
+   * inbox schema in all its databases, so the additional database's existing inbox would be
+   * abandoned.
    */
-  @SuppressWarnings("ReferenceEquality") // the == skips the primary data source, for which the schema was chosen
+  @SuppressWarnings(
+      "ReferenceEquality") // the == skips the primary data source, for which the schema was chosen
   private void requireSamePlace(DataSource database) {
     String schema = properties.getInbox().getSchema();
     if (!isInboxPlaced || schema == null || database == dataSource || !isPostgres(database)) {
@@ -232,7 +249,8 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Warns of publications that would send the installed tables to their subscribers. If this check fails, it gives no warning, because the migration that follows explains such a failure.
+   * Warns of publications that would send the installed tables to their subscribers. If this check
+   * fails, it gives no warning, because the migration that follows explains such a failure.
    */
   private static void warnOfSubscribers(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -264,7 +282,8 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Whether the installed version has everything that the starter uses. A failed upgrade is then
-   * only logged, because moving to a newer version of the starter must not require a database administrator.
+   * only logged, because moving to a newer version of the starter must not require a database
+   * administrator.
    */
   private static boolean worksWithoutUpgrade(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -281,7 +300,9 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Returns the {@code outboxctl} command for an administrator to run. The command installs the objects that the application's role may not create, and grants that role all privileges that the starter uses.
+   * Returns the {@code outboxctl} command for an administrator to run. The command installs the
+   * objects that the application's role may not create, and grants that role all privileges that
+   * the starter uses.
    */
   private String installCommand(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -327,7 +348,8 @@ public final class Migrations implements InitializingBean {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);
     try {
-      // A follow-up is further SQL to run with the migration. Without one, call the overload that takes none, because only that overload also supports databases other than PostgreSQL.
+      // A follow-up is further SQL to run with the migration. Without one, call the overload that
+      // takes none, because only that overload also supports databases other than PostgreSQL.
       SchemaMigrator.Result result =
           NO_FOLLOW_UP.equals(followUp)
               ? SchemaMigrator.migrate(database, scripts, schema)

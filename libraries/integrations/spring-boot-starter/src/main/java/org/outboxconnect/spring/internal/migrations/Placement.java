@@ -17,7 +17,9 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Decides which schema has the outbox or the inbox, if no property names it exactly. An outbox or inbox that is in use must stay in use: a second outbox would have no relay, and in a second inbox every event would look new.
+ * Decides which schema has the outbox or the inbox, if no property names it exactly. An outbox or
+ * inbox that is in use must stay in use: a second outbox would have no relay, and in a second inbox
+ * every event would look new.
  *
  * @param versions the installed version of the outbox or the inbox, for each schema that has it
  * @param path the connection's search path
@@ -44,7 +46,8 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema whose outbox or inbox the application should use. The result is empty if the application should use its search path instead.
+   * Returns the schema whose outbox or inbox the application should use. The result is empty if the
+   * application should use its search path instead.
    *
    * @param preferred the value of {@code outbox.migrations.schema}
    */
@@ -64,7 +67,8 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Refuses to install in the preferred schema while another schema has an installation. This application may have used that installation under an earlier setting.
+   * Refuses to install in the preferred schema while another schema has an installation. This
+   * application may have used that installation under an earlier setting.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);
@@ -101,7 +105,9 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Returns the schema of the installation that the application uses if no property names a schema. That is the first installation on the search path or, failing that, the installation in {@code outbox_connect}. An installation in any other schema may belong to another service.
+   * Returns the schema of the installation that the application uses if no property names a schema.
+   * That is the first installation on the search path or, failing that, the installation in {@code
+   * outbox_connect}. An installation in any other schema may belong to another service.
    */
   Optional<String> found() {
     return onPath().or(() -> Optional.of(Installations.OWN_SCHEMA).filter(homes()::contains));

@@ -25,7 +25,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.ClassUtils;
 
 /**
- * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. The starter uses it for its own work, such as migrations and housekeeping. It is never registered as a {@code DataSource} bean, because Boot would then add a second transaction manager.
+ * The JDBC address of a PostgreSQL database that the application reaches only with R2DBC. The
+ * starter uses it for its own work, such as migrations and housekeeping. It is never registered as
+ * a {@code DataSource} bean, because Boot would then add a second transaction manager.
  */
 public record PrivateDatabase(String url, @Nullable String user, @Nullable String password) {
 
@@ -40,11 +42,16 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
           List.of(
               "spring.datasource.url", "spring.datasource.username", "spring.datasource.password"));
 
-  /** Matches a single host name or IP address, but not a list of hosts or the name of a Cloud SQL instance. */
+  /**
+   * Matches a single host name or IP address, but not a list of hosts or the name of a Cloud SQL
+   * instance.
+   */
   private static final Pattern ADDRESS = Pattern.compile("[^,:/\\s]+|\\[[^,]+]");
 
   /**
-   * Derives the address from the application's settings, if possible. It prefers the R2DBC settings to any JDBC settings, because the R2DBC settings are certain to have the application's search path. It also prefers the R2DBC login role, which then owns what the migrations create.
+   * Derives the address from the application's settings, if possible. It prefers the R2DBC settings
+   * to any JDBC settings, because the R2DBC settings are certain to have the application's search
+   * path. It also prefers the R2DBC login role, which then owns what the migrations create.
    */
   public static Optional<PrivateDatabase> of(ApplicationContext context) {
     // Check for both classes, because Boot 4 has the second one only in its R2DBC module.
@@ -64,7 +71,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     Properties driver = new Properties();
     driver.setProperty("ApplicationName", "outbox-housekeeping");
     driver.setProperty("loginTimeout", "10");
-    // Disable named prepared statements. Behind a transaction pooler, the names of prepared statements collide between clients.
+    // Disable named prepared statements. Behind a transaction pooler, the names of prepared
+    // statements collide between clients.
     driver.setProperty("prepareThreshold", "0");
     source.setConnectionProperties(driver);
     return source;
@@ -99,7 +107,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   }
 
   /**
-   * Reads a property; empty if it is not set or has an unresolved placeholder. A placeholder can be unresolved because it refers to a variable that only the application's migration job has.
+   * Reads a property; empty if it is not set or has an unresolved placeholder. A placeholder can be
+   * unresolved because it refers to a variable that only the application's migration job has.
    */
   private static Optional<String> resolve(Environment environment, String property) {
     try {
@@ -110,7 +119,9 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
   }
 
   /**
-   * Returns a copy whose URL has the given search path parameters instead of its own. This is needed because the URL may come from other settings, such as Flyway's, that name another schema than the application uses.
+   * Returns a copy whose URL has the given search path parameters instead of its own. This is
+   * needed because the URL may come from other settings, such as Flyway's, that name another schema
+   * than the application uses.
    */
   private PrivateDatabase withSearchPath(String parameters) {
     String[] addressAndQuery = (url + "?").split("\\?", -1);
@@ -188,7 +199,8 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
     }
 
     /**
-     * Whether the JDBC driver can use the same transport settings. For JDBC, a root certificate must be a file, whereas R2DBC also finds one on the class path.
+     * Whether the JDBC driver can use the same transport settings. For JDBC, a root certificate
+     * must be a file, whereas R2DBC also finds one on the class path.
      */
     private boolean hasPlainTransport() {
       return Stream.of("socket", "sslCert", "sslKey").allMatch(name -> text(name).isEmpty())
@@ -210,7 +222,9 @@ public record PrivateDatabase(String url, @Nullable String user, @Nullable Strin
       rootCertificate.ifPresent(file -> parameters.put("sslrootcert", file));
       if (rootCertificate.isEmpty() && sslMode().orElse("").startsWith("verify")) {
         parameters.put(
-            "sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory"); // verifies the server with the JVM's trust store
+            "sslfactory",
+            "org.postgresql.ssl.DefaultJavaSSLFactory"); // verifies the server with the JVM's trust
+        // store
       }
       return query(parameters);
     }

@@ -20,8 +20,10 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Computes the result of the starter's health indicator, which is DOWN if a listener or the embedded relay has died, or the outbox is
- * missing. A relay that is behind appears only in the health details, because the application can still take writes, and restarting the application would not help.
+ * Computes the result of the starter's health indicator, which is DOWN if a listener or the
+ * embedded relay has died, or the outbox is missing. A relay that is behind appears only in the
+ * health details, because the application can still take writes, and restarting the application
+ * would not help.
  */
 final class HealthCheck {
 
@@ -31,7 +33,10 @@ final class HealthCheck {
   private final OutboxProperties properties;
   private final BeanFactory beans;
 
-  /** The result of a check. It uses none of Boot's health classes, which differ between Boot 3 and 4. */
+  /**
+   * The result of a check. It uses none of Boot's health classes, which differ between Boot 3 and
+   * 4.
+   */
   record Result(boolean up, Map<String, Object> details) {}
 
   HealthCheck(DataSource dataSource, OutboxProperties properties, BeanFactory beans) {
@@ -80,7 +85,8 @@ final class HealthCheck {
       return PostgresAdmin.withOutbox(
           dataSource, properties.quotedTable(), TIMEOUT, outbox -> describe(outbox, details));
     } catch (SQLException | StoreAdminException e) {
-      // Stay up if the status is unreadable. A role that only writes events is not allowed to read the status, and Boot's own db health indicator reports a database outage.
+      // Stay up if the status is unreadable. A role that only writes events is not allowed to read
+      // the status, and Boot's own db health indicator reports a database outage.
       if (!(e instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.INPUT)) {
         details.put("problem", "outbox_status is unreadable");
@@ -116,7 +122,9 @@ final class HealthCheck {
   }
 
   /**
-   * Returns what is wrong with the outbox, by the rule names of {@code outboxctl doctor}. It omits the finding that the outbox needs a repair, because the health detail {@code problem} already reports that.
+   * Returns what is wrong with the outbox, by the rule names of {@code outboxctl doctor}. It omits
+   * the finding that the outbox needs a repair, because the health detail {@code problem} already
+   * reports that.
    */
   private static Map<String, String> findings(String table, OutboxAdmin.Status status) {
     Map<String, String> findings = new LinkedHashMap<>();

@@ -22,7 +22,10 @@ import org.springframework.context.SmartLifecycle;
 
 /**
  * Runs each job once per interval across all instances, one job at a time and on one connection.
- * The instances wake at the same multiples of the interval since the epoch. The instance that gets a job's advisory lock keeps the lock for two seconds, so that the other instances fail to get it, and then runs the job. If the instances' clocks differ by more than two seconds, or if a long job has delayed an instance, a job can run twice, which is harmless.
+ * The instances wake at the same multiples of the interval since the epoch. The instance that gets
+ * a job's advisory lock keeps the lock for two seconds, so that the other instances fail to get it,
+ * and then runs the job. If the instances' clocks differ by more than two seconds, or if a long job
+ * has delayed an instance, a job can run twice, which is harmless.
  */
 final class HousekeepingScheduler implements SmartLifecycle {
 
@@ -98,7 +101,8 @@ final class HousekeepingScheduler implements SmartLifecycle {
 
   private List<Job> claim(List<Job> due, long holdMillis) throws InterruptedException {
     try (Connection connection = dataSource.getConnection()) {
-      // Take locks only on PostgreSQL. On other databases, every instance runs the jobs. That is safe, and the instances that run them later find nothing to do.
+      // Take locks only on PostgreSQL. On other databases, every instance runs the jobs. That is
+      // safe, and the instances that run them later find nothing to do.
       return SqlMigrator.supports(connection) ? due : lock(connection, due, holdMillis);
     } catch (SQLException e) {
       LOG.warn(

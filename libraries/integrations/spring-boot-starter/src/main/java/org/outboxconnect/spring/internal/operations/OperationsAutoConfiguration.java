@@ -45,7 +45,10 @@ public final class OperationsAutoConfiguration {
 
   private static final Duration MARK_INTERVAL = Duration.ofMinutes(1);
 
-  /** Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema, because it would have tables but no Flyway history. */
+  /**
+   * Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema,
+   * because it would have tables but no Flyway history.
+   */
   @Bean
   @Lazy(false)
   @DependsOnDatabaseInitialization
@@ -63,7 +66,9 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Creates the reminder that a DBA has to run the admin scripts after the outbox was migrated. The reminder is never logged with the embedded relay, which needs no DBA and checks its own privileges.
+   * Creates the reminder that a DBA has to run the admin scripts after the outbox was migrated. The
+   * reminder is never logged with the embedded relay, which needs no DBA and checks its own
+   * privileges.
    */
   @Bean
   @Lazy(false)
@@ -76,7 +81,9 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Verifies at start that {@link StatementHook}, which runs an action before each SQL statement, works. The starter needs the hook, and so verifies it, only on a database other than PostgreSQL or with a routing data source.
+   * Verifies at start that {@link StatementHook}, which runs an action before each SQL statement,
+   * works. The starter needs the hook, and so verifies it, only on a database other than PostgreSQL
+   * or with a routing data source.
    */
   @Bean
   @Lazy(false)

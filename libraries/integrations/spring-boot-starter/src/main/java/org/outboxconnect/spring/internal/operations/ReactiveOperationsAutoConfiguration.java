@@ -38,7 +38,10 @@ import org.springframework.util.StringUtils;
 @EnableConfigurationProperties(OutboxProperties.class)
 public final class ReactiveOperationsAutoConfiguration {
 
-  /** Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema, because it would have tables but no Flyway history. */
+  /**
+   * Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema,
+   * because it would have tables but no Flyway history.
+   */
   @Bean
   @Lazy(false)
   @DependsOnDatabaseInitialization
@@ -54,7 +57,9 @@ public final class ReactiveOperationsAutoConfiguration {
             properties,
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
-    // Unless outbox.migrations.schema is set, the migrations perform only a first installation, and their failure does not prevent the start. This keeps compatibility with earlier releases, which started an R2DBC application without accessing its database.
+    // Unless outbox.migrations.schema is set, the migrations perform only a first installation, and
+    // their failure does not prevent the start. This keeps compatibility with earlier releases,
+    // which started an R2DBC application without accessing its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
 
@@ -77,7 +82,9 @@ public final class ReactiveOperationsAutoConfiguration {
       ObjectProvider<HousekeepingTask> others,
       ObjectProvider<Migrations> migrations,
       ApplicationContext context) {
-    migrations.ifAvailable(applied -> {}); // Create the Migrations bean first, because it locates the outbox table and stores the table's name in the properties.
+    migrations.ifAvailable(
+        applied -> {}); // Create the Migrations bean first, because it locates the outbox table and
+    // stores the table's name in the properties.
     PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
     if (database == null) {
       return null;
@@ -89,7 +96,8 @@ public final class ReactiveOperationsAutoConfiguration {
 
   /**
    * Whether housekeeping cleans up the outbox, which the application has to ask for by setting a
-   * retention. Starters up to 0.6.0 delete no events of an R2DBC application, so the application may rely on keeping its events for a replay.
+   * retention. Starters up to 0.6.0 delete no events of an R2DBC application, so the application
+   * may rely on keeping its events for a replay.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {

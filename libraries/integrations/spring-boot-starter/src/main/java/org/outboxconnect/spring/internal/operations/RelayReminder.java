@@ -13,7 +13,9 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was migrated. The warning is logged as soon as something shows that the outbox is used. A service that only listens gets no warning.
+ * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was
+ * migrated. The warning is logged as soon as something shows that the outbox is used. A service
+ * that only listens gets no warning.
  */
 public final class RelayReminder implements SmartInitializingSingleton {
 
@@ -38,7 +40,8 @@ public final class RelayReminder implements SmartInitializingSingleton {
 
   /**
    * Notes that the outbox is used, and logs the warning if it is due. Call it for each committed
-   * event, because the check at start cannot detect an application that publishes only from lazy beans or through application events.
+   * event, because the check at start cannot detect an application that publishes only from lazy
+   * beans or through application events.
    */
   public void noteUse() {
     if (isDue.get() && isDue.getAndSet(false)) {

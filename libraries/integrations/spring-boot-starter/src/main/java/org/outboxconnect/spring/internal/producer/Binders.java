@@ -16,7 +16,10 @@ import org.springframework.util.MethodInvoker;
 import org.springframework.util.ObjectUtils;
 
 /**
- * Reads the settings of Spring Cloud Stream's Kafka binders. A binder creates its producer factory only with its first send. The embedded relay connects to Kafka with the settings of the application's producers. It needs those settings earlier, because the outbox may still have records from the application's previous run.
+ * Reads the settings of Spring Cloud Stream's Kafka binders. A binder creates its producer factory
+ * only with its first send. The embedded relay connects to Kafka with the settings of the
+ * application's producers. It needs those settings earlier, because the outbox may still have
+ * records from the application's previous run.
  */
 final class Binders {
 
@@ -66,7 +69,9 @@ final class Binders {
   }
 
   /**
-   * Raises {@code max.request.size} to the largest value that any binding configures. This has to happen in advance: at a binding's first send, the relay can still change its login, but not its size limit.
+   * Raises {@code max.request.size} to the largest value that any binding configures. This has to
+   * happen in advance: at a binding's first send, the relay can still change its login, but not its
+   * size limit.
    */
   private static void addSizesOfBindings(ApplicationContext context, Map<String, Object> settings) {
     Binder.get(context.getEnvironment())

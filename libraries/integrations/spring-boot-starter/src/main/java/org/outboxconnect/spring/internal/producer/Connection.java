@@ -13,7 +13,10 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
-/** The settings with which one of the application's producers connects to Kafka. The name says where the settings come from, such as a producer factory or a Spring Cloud Stream binder. */
+/**
+ * The settings with which one of the application's producers connects to Kafka. The name says where
+ * the settings come from, such as a producer factory or a Spring Cloud Stream binder.
+ */
 record Connection(String name, Map<String, Object> settings) {
   static final String SERVERS = "bootstrap.servers";
   static final String COMPRESSION = "compression.type";
@@ -38,7 +41,8 @@ record Connection(String name, Map<String, Object> settings) {
   }
 
   /**
-   * Returns the TLS and SASL settings. If two producers use the same brokers, the producer with more of these settings is more likely to have a complete set.
+   * Returns the TLS and SASL settings. If two producers use the same brokers, the producer with
+   * more of these settings is more likely to have a complete set.
    */
   Map<String, String> security() {
     Map<String, String> security = new HashMap<>();
@@ -48,7 +52,8 @@ record Connection(String name, Map<String, Object> settings) {
             security.put(key, value.toString());
           }
         });
-    // Ignore which class the SSL engine factory is, because Boot and the starter each have their own class for an SSL bundle.
+    // Ignore which class the SSL engine factory is, because Boot and the starter each have their
+    // own class for an SSL bundle.
     security.replace("ssl.engine.factory.class", "");
     security.remove("security.protocol", "PLAINTEXT");
     return security;
@@ -63,7 +68,9 @@ record Connection(String name, Map<String, Object> settings) {
   }
 
   /**
-   * Parses a {@code max.request.size}. It returns Kafka's default if the value is not set, or is not an integer. A producer with such an invalid value cannot send, and reports the error itself.
+   * Parses a {@code max.request.size}. It returns Kafka's default if the value is not set, or is
+   * not an integer. A producer with such an invalid value cannot send, and reports the error
+   * itself.
    */
   static int bytes(@Nullable Object size) {
     try {

@@ -15,7 +15,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
 
 /**
- * Decides which topics are <i>captured</i>, which means that sends to them go through the outbox. Those are the topics that match {@code outbox.kafka.topics}. This class looks up beans only when it needs them, because a bean post-processor creates it before the ordinary beans exist. Thread-safe.
+ * Decides which topics are <i>captured</i>, which means that sends to them go through the outbox.
+ * Those are the topics that match {@code outbox.kafka.topics}. This class looks up beans only when
+ * it needs them, because a bean post-processor creates it before the ordinary beans exist.
+ * Thread-safe.
  */
 final class OutboxTopics {
   private final ApplicationContext context;
@@ -39,7 +42,10 @@ final class OutboxTopics {
                 : List.of());
   }
 
-  /** Returns a producer factory's settings together with the settings that are specific to {@code OutboxProducer}. A value that the factory already has is kept. */
+  /**
+   * Returns a producer factory's settings together with the settings that are specific to {@code
+   * OutboxProducer}. A value that the factory already has is kept.
+   */
   Map<String, Object> complete(Map<String, Object> settings) {
     Map<String, Object> all = new HashMap<>(producerSettings);
     all.putAll(settings);
@@ -54,7 +60,10 @@ final class OutboxTopics {
     return listed.captures(topic) && (listed.names(topic) || !retryTopics.contains(topic));
   }
 
-  /** Keeps the patterns in {@code outbox.kafka.topics} from capturing a listener's retry topic, and throws if that property names the topic explicitly. */
+  /**
+   * Keeps the patterns in {@code outbox.kafka.topics} from capturing a listener's retry topic, and
+   * throws if that property names the topic explicitly.
+   */
   void excludeRetryTopic(String topic) {
     retryTopics.add(topic);
     if (listed.names(topic)) {

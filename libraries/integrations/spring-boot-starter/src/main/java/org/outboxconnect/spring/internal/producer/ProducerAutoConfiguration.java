@@ -10,7 +10,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.util.ObjectUtils;
 
-/** Makes the application's Kafka producers send the topics that {@code outbox.kafka.topics} lists through the outbox. */
+/**
+ * Makes the application's Kafka producers send the topics that {@code outbox.kafka.topics} lists
+ * through the outbox.
+ */
 @AutoConfiguration
 @ConditionalOnClass(name = "org.springframework.kafka.core.KafkaTemplate")
 public final class ProducerAutoConfiguration {
@@ -30,8 +33,9 @@ public final class ProducerAutoConfiguration {
   }
 
   /**
-   * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so that they send the listed topics through the outbox. A binder with its own
-   * environment gets the customizer bean through {@code META-INF/shared.beans}.
+   * Passes the producer factories of Spring Cloud Stream's bindings to {@link ProducerHooks}, so
+   * that they send the listed topics through the outbox. A binder with its own environment gets the
+   * customizer bean through {@code META-INF/shared.beans}.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(

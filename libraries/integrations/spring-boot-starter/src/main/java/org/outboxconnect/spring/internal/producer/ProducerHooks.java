@@ -27,14 +27,20 @@ import org.springframework.kafka.core.ProducerPostProcessor;
 import org.springframework.kafka.core.RoutingKafkaTemplate;
 import org.springframework.util.ReflectionUtils;
 
-/** Finds the application's producer factories, and <i>hooks</i> each of them: it adds a {@link Routing}, which sends the topics that {@code outbox.kafka.topics} lists through the outbox. */
+/**
+ * Finds the application's producer factories, and <i>hooks</i> each of them: it adds a {@link
+ * Routing}, which sends the topics that {@code outbox.kafka.topics} lists through the outbox.
+ */
 public final class ProducerHooks implements BeanPostProcessor {
   private final ConfigurableApplicationContext context;
   private final OutboxTopics topics;
   private final ReplacedProducer replaced;
   private final Map<ProducerFactory<?, ?>, String> names = new WeakHashMap<>();
 
-  /** The factories that count as used, because one of the application's beans has a field with a {@code KafkaTemplate} for them. */
+  /**
+   * The factories that count as used, because one of the application's beans has a field with a
+   * {@code KafkaTemplate} for them.
+   */
   private final Set<ProducerFactory<?, ?>> used = Collections.newSetFromMap(new WeakHashMap<>());
 
   ProducerHooks(ConfigurableApplicationContext context) {
@@ -102,11 +108,16 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   private static List<ProducerFactory<?, ?>> factoriesOf(@Nullable Object object) {
     Collection<?> found = Collections.singleton(object);
-    if (object instanceof RoutingKafkaTemplate // read this template's routes, because its getProducerFactory() throws
+    if (object
+            instanceof
+            RoutingKafkaTemplate // read this template's routes, because its getProducerFactory()
+        // throws
         && SpringInternals.TEMPLATE_ROUTES.on(object) instanceof Map<?, ?> routes) {
       found = routes.values();
     } else if (object instanceof KafkaTemplate<?, ?> template) {
-      found = Collections.singleton(template.getProducerFactory()); // the factory is null if the template is a mock
+      found =
+          Collections.singleton(
+              template.getProducerFactory()); // the factory is null if the template is a mock
     }
     List<ProducerFactory<?, ?>> factories = new ArrayList<>();
     for (Object each : found) {
@@ -118,7 +129,10 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Adds a {@link Routing} to a factory as its first post-processor. The application's post-processors then wrap the routing, and so also see the sends that go to the outbox. A scoped proxy is skipped, because its scope creates each target factory as a bean, which is then hooked itself.
+   * Adds a {@link Routing} to a factory as its first post-processor. The application's
+   * post-processors then wrap the routing, and so also see the sends that go to the outbox. A
+   * scoped proxy is skipped, because its scope creates each target factory as a bean, which is then
+   * hooked itself.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject
@@ -142,7 +156,8 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Hooks all factory and template beans, including those that are lazy, or were created before this post-processor.
+   * Hooks all factory and template beans, including those that are lazy, or were created before
+   * this post-processor.
    */
   void hookBeans() {
     Stream.of(ProducerFactory.class, KafkaOperations.class)
@@ -177,15 +192,17 @@ public final class ProducerHooks implements BeanPostProcessor {
           more.forEach((key, value) -> settings.put(key.toString(), value));
         }
       } catch (RuntimeException notYet) {
-        // The subclass cannot supply its settings yet, so omit them. The relay learns them from the first send.
+        // The subclass cannot supply its settings yet, so omit them. The relay learns them from the
+        // first send.
       }
     }
     return settings;
   }
 
   /**
-   * Whether a factory appears unused: it has no brokers, or has only Boot's default broker address and no bean of the application holds it. Boot creates a factory even if the application configures its brokers
-   * elsewhere.
+   * Whether a factory appears unused: it has no brokers, or has only Boot's default broker address
+   * and no bean of the application holds it. Boot creates a factory even if the application
+   * configures its brokers elsewhere.
    */
   synchronized boolean isIdle(Connection producer) {
     return replaced.isPlaceholder(producer)
@@ -193,7 +210,10 @@ public final class ProducerHooks implements BeanPostProcessor {
             || used.stream().noneMatch(factory -> producer.name().equals(names.get(factory))));
   }
 
-  /** Chooses the producer whose Kafka connection settings the relay uses. The candidates are the usable factories and the given Spring Cloud Stream binders. */
+  /**
+   * Chooses the producer whose Kafka connection settings the relay uses. The candidates are the
+   * usable factories and the given Spring Cloud Stream binders.
+   */
   void choose(List<Connection> binders) {
     replaced.choose(
         Stream.concat(connections().stream().filter(each -> !isIdle(each)), binders.stream())
@@ -202,12 +222,14 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Updates the relay's Kafka settings from a producer that is about to send a listed topic. Throws {@link
-   * InvalidInputException} if the relay cannot send the records as this producer would, because the producer has unsupported settings or uses another cluster.
+   * Updates the relay's Kafka settings from a producer that is about to send a listed topic. Throws
+   * {@link InvalidInputException} if the relay cannot send the records as this producer would,
+   * because the producer has unsupported settings or uses another cluster.
    */
   void admit(ProducerFactory<?, ?> factory, Map<String, Object> settings) {
     ProducerPlugins.requireSupported(settings);
-    if (!replaced.hasChosen()) { // A bean is sending during its initialization, before the relay's connection has been chosen, so choose it here.
+    if (!replaced.hasChosen()) { // A bean is sending during its initialization, before the relay's
+      // connection has been chosen, so choose it here.
       context.getBeansOfType(ProducerFactory.class);
       choose(List.of());
     }

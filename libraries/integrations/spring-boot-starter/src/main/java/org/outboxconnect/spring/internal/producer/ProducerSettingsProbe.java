@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.ProducerFactory;
 
 /**
- * Captures the settings of the producer that this thread has just created. It is an interceptor only because a new producer passes its settings to each of its interceptors. Those settings can differ from the factory's, because a template that overrides settings copies the factory and its post-processors.
+ * Captures the settings of the producer that this thread has just created. It is an interceptor
+ * only because a new producer passes its settings to each of its interceptors. Those settings can
+ * differ from the factory's, because a template that overrides settings copies the factory and its
+ * post-processors.
  */
 public final class ProducerSettingsProbe implements ProducerInterceptor<Object, Object> {
   private static final String KEY = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;

@@ -7,7 +7,10 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the relay's size limit and compression codec, so that the one relay can send the records of all of the application's producers. Thread-safe. */
+/**
+ * Chooses the relay's size limit and compression codec, so that the one relay can send the records
+ * of all of the application's producers. Thread-safe.
+ */
 final class RecordSizes {
   private static final Log LOG = LogFactory.getLog(RecordSizes.class);
 
@@ -15,7 +18,8 @@ final class RecordSizes {
   private int maxBytes = Connection.DEFAULT_SIZE;
 
   /**
-   * The compressing producer with the largest size limit. The relay uses this producer's codec, because this producer's records may fit a topic only when compressed that way.
+   * The compressing producer with the largest size limit. The relay uses this producer's codec,
+   * because this producer's records may fit a topic only when compressed that way.
    */
   private @Nullable Connection compressing;
 

@@ -18,7 +18,10 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Decides which of the application's Kafka producers supplies the relay's brokers and security settings (its <i>login</i>). The relay sends in place of these producers for the topics that {@code outbox.kafka.topics} lists. If the producers use several clusters, {@code spring.kafka.bootstrap-servers} names the cluster that the outbox's events go to. Thread-safe.
+ * Decides which of the application's Kafka producers supplies the relay's brokers and security
+ * settings (its <i>login</i>). The relay sends in place of these producers for the topics that
+ * {@code outbox.kafka.topics} lists. If the producers use several clusters, {@code
+ * spring.kafka.bootstrap-servers} names the cluster that the outbox's events go to. Thread-safe.
  */
 final class ReplacedProducer implements RelayConnection {
   private static final Log LOG = LogFactory.getLog(ReplacedProducer.class);
@@ -75,7 +78,11 @@ final class ReplacedProducer implements RelayConnection {
     }
     candidates.sort(Comparator.comparing(other -> !other.security().equals(configured.security())));
     synchronized (this) {
-      candidates.removeIf(other -> !isOnCluster(other)); // A send during startup may already have decided the cluster, so drop the producers of other clusters.
+      candidates.removeIf(
+          other ->
+              !isOnCluster(
+                  other)); // A send during startup may already have decided the cluster, so drop
+      // the producers of other clusters.
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
       // Use the login of spring.kafka if the chosen producer has none. A factory that sends only
@@ -103,8 +110,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Whether a producer uses the chosen cluster, or none is chosen yet. The producer need not share a broker
-   * with the chosen producer, because each may name a different one of the configured brokers.
+   * Whether a producer uses the chosen cluster, or none is chosen yet. The producer need not share
+   * a broker with the chosen producer, because each may name a different one of the configured
+   * brokers.
    */
   private boolean isOnCluster(Connection producer) {
     Connection current = chosen;
@@ -151,7 +159,9 @@ final class ReplacedProducer implements RelayConnection {
   }
 
   /**
-   * Whether the chosen login is only a guess: no producer has sent a listed topic with it, and it is not the login of {@code spring.kafka}. Such a login may belong to a producer that sends only other topics, and so may lack the permission to write to the listed topics.
+   * Whether the chosen login is only a guess: no producer has sent a listed topic with it, and it
+   * is not the login of {@code spring.kafka}. Such a login may belong to a producer that sends only
+   * other topics, and so may lack the permission to write to the listed topics.
    */
   private boolean isGuess(Connection current) {
     return !isConfirmed && !current.security().equals(properties.obtain().security());

@@ -19,8 +19,10 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.core.ProducerPostProcessor;
 
 /**
- * Makes a factory's producers send the listed topics through the outbox, and all other topics directly to Kafka.
- * The listed topics are those of {@code outbox.kafka.topics}. This class wraps each producer in a dynamic proxy, because the {@code Producer} interface differs between Kafka 3 and 4.
+ * Makes a factory's producers send the listed topics through the outbox, and all other topics
+ * directly to Kafka. The listed topics are those of {@code outbox.kafka.topics}. This class wraps
+ * each producer in a dynamic proxy, because the {@code Producer} interface differs between Kafka 3
+ * and 4.
  */
 record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     implements ProducerPostProcessor<K, V> {
@@ -70,7 +72,9 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
 
     /**
-     * Returns the producer that writes to the outbox. It is created on first use, because creating it fails for unsupported settings, and a producer with such settings may never send a listed topic.
+     * Returns the producer that writes to the outbox. It is created on first use, because creating
+     * it fails for unsupported settings, and a producer with such settings may never send a listed
+     * topic.
      */
     private synchronized Producer<K, V> outbox() throws SQLException {
       try {

@@ -13,13 +13,17 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * Appends events and handles the locks of {@code outbox.lock-aggregates} across suspended
- * transactions. Spring suspends a transaction while the same thread runs an inner transaction, as with {@code REQUIRES_NEW}. PostgreSQL does not know that the suspended transaction waits for the inner transaction, so it detects no deadlock that involves both.
+ * transactions. Spring suspends a transaction while the same thread runs an inner transaction, as
+ * with {@code REQUIRES_NEW}. PostgreSQL does not know that the suspended transaction waits for the
+ * inner transaction, so it detects no deadlock that involves both.
  */
 final class AggregateLocks {
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   /**
-   * Sets lock_timeout to ten times deadlock_timeout for this transaction, so that a deadlock that PostgreSQL cannot detect ends with a timeout. If the application has set its own lock_timeout, the statement changes nothing and returns no row.
+   * Sets lock_timeout to ten times deadlock_timeout for this transaction, so that a deadlock that
+   * PostgreSQL cannot detect ends with a timeout. If the application has set its own lock_timeout,
+   * the statement changes nothing and returns no row.
    */
   private static final String LIMIT_WAIT =
       "SELECT pg_catalog.set_config('lock_timeout', (10000 * EXTRACT(epoch FROM"

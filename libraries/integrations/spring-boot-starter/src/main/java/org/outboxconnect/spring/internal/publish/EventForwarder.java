@@ -16,7 +16,10 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Writes an event to the outbox if it is published through {@code ApplicationEventPublisher} and its class has {@code @AggregateEvent}. That includes the domain events of Spring Data. This listener runs before the event's other listeners, so that the event is written before any events that those listeners publish.
+ * Writes an event to the outbox if it is published through {@code ApplicationEventPublisher} and
+ * its class has {@code @AggregateEvent}. That includes the domain events of Spring Data. This
+ * listener runs before the event's other listeners, so that the event is written before any events
+ * that those listeners publish.
  */
 public final class EventForwarder implements ApplicationListener<ApplicationEvent>, Ordered {
 
@@ -25,7 +28,10 @@ public final class EventForwarder implements ApplicationListener<ApplicationEven
   private final OutboxProperties properties;
   private final BeanFactory beans;
 
-  /** Creates the forwarder, which looks up the outbox and the JSON codec only when an event needs them. */
+  /**
+   * Creates the forwarder, which looks up the outbox and the JSON codec only when an event needs
+   * them.
+   */
   public EventForwarder(BeanFactory beans, OutboxProperties properties) {
     this.beans = beans;
     this.json = beans.getBeanProvider(JsonCodec.class);

@@ -21,7 +21,10 @@ public final class Events {
   private final BeanFactory beans;
   private final Supplier<List<EventHeaders>> headers;
 
-  /** Creates the converter, which looks up the {@code EventHeaders} beans only on first use, because they may depend on the outbox. */
+  /**
+   * Creates the converter, which looks up the {@code EventHeaders} beans only on first use, because
+   * they may depend on the outbox.
+   */
   public Events(OutboxWriter writer, BeanFactory beans) {
     this.writer = writer;
     this.beans = beans;

@@ -69,13 +69,17 @@ final class HibernateTransaction implements TransactionObserver {
     return connection.isPhysicallyConnected();
   }
 
-  /** Stops observing the session, which outlives the transaction if the application uses Spring's open-in-view. */
+  /**
+   * Stops observing the session, which outlives the transaction if the application uses Spring's
+   * open-in-view.
+   */
   void detach() {
     coordinator.removeObserver(this);
   }
 
   /**
-   * Runs the last check of whether the transaction may commit (see {@link Tracked}), after the flush and all of Hibernate's callbacks. An exception from the check rolls the transaction back.
+   * Runs the last check of whether the transaction may commit (see {@link Tracked}), after the
+   * flush and all of Hibernate's callbacks. An exception from the check rolls the transaction back.
    */
   @Override
   public void beforeCompletion() {

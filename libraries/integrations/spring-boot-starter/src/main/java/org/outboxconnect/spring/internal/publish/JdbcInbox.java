@@ -17,7 +17,10 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Records IDs in an SQL inbox in Spring's current transaction. Recording an ID also registers a check that runs before the commit, just as publishing an event does. The check fails the commit if an SQL error has aborted the transaction or undone a part of it, so that the transaction cannot commit only some of its changes.
+ * Records IDs in an SQL inbox in Spring's current transaction. Recording an ID also registers a
+ * check that runs before the commit, just as publishing an event does. The check fails the commit
+ * if an SQL error has aborted the transaction or undone a part of it, so that the transaction
+ * cannot commit only some of its changes.
  */
 public record JdbcInbox(DataSource dataSource, Inbox inbox) implements TransactionInbox {
   @Override
@@ -68,7 +71,8 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
   }
 
   /**
-   * Throws if the table or a privilege is missing, because every record would then fail, and Spring Kafka's default error handler would drop it. It does not throw if the database is unavailable.
+   * Throws if the table or a privilege is missing, because every record would then fail, and Spring
+   * Kafka's default error handler would drop it. It does not throw if the database is unavailable.
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))

@@ -61,7 +61,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
   public List<UUID> publishAll(Collection<?> events) {
     Tracked transaction = transaction().orElseThrow(Events::noTransaction);
     if (flushes) {
-      // Flush the pending JPA changes before writing the events. A polling relay keeps an aggregate's events in order only if the aggregate's row is locked before the event is written. Without the flush, JPA would update and lock that row only at commit.
+      // Flush the pending JPA changes before writing the events. A polling relay keeps an
+      // aggregate's events in order only if the aggregate's row is locked before the event is
+      // written. Without the flush, JPA would update and lock that row only at commit.
       transaction.flushEntities();
     }
     List<OutboxEvent> batch = converter.of(events);
@@ -88,7 +90,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
           dataSource,
           connection -> {
             // Take no aggregate lock. This transaction has no change whose commit order matters,
-            // and the transaction that holds the lock may be waiting for this send, which would be a deadlock.
+            // and the transaction that holds the lock may be waiting for this send, which would be
+            // a deadlock.
             writer.withoutLocks((type, id) -> true).append(connection, event);
             if (relay != null) {
               afterCommit.add(relay.afterCommitOn(connection));
@@ -125,7 +128,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
         dataSource,
         connection -> {
           // Check Spring's read-only flag. LazyConnectionDataSourceProxy does not mark the
-          // connections of its read-only DataSource as read-only, so after the first statement the writer cannot tell from the connection that the transaction is read-only.
+          // connections of its read-only DataSource as read-only, so after the first statement the
+          // writer cannot tell from the connection that the transaction is read-only.
           if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()
               && (SqlMigrator.supports(connection) || !connection.isReadOnly())) {
             throw new IllegalTransactionStateException(
@@ -147,7 +151,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
   }
 
   /**
-   * Gives each later transaction a {@link TransactionGuard}, which detects that the database has rolled the transaction back without Spring's knowledge. Only databases other than PostgreSQL need it.
+   * Gives each later transaction a {@link TransactionGuard}, which detects that the database has
+   * rolled the transaction back without Spring's knowledge. Only databases other than PostgreSQL
+   * need it.
    */
   void guardTransactions() {
     tracker.guard(dataSource);
@@ -155,7 +161,8 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   private void appendGuarded(Connection connection, List<OutboxEvent> batch, Tracked transaction)
       throws SQLException {
-    guardTransactions(); // This is normally done at the start, but not if the database was down then, because its kind was unknown.
+    guardTransactions(); // This is normally done at the start, but not if the database was down
+    // then, because its kind was unknown.
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
     try {

@@ -18,7 +18,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 
 /**
- * Creates {@link Outbox} for Spring Data MongoDB if the application has {@code outbox-mongodb}. If the application also has a DataSource, the MongoDB outbox takes precedence.
+ * Creates {@link Outbox} for Spring Data MongoDB if the application has {@code outbox-mongodb}. If
+ * the application also has a DataSource, the MongoDB outbox takes precedence.
  */
 @AutoConfiguration(before = PublishAutoConfiguration.class)
 @ConditionalOnClass(
@@ -58,7 +59,10 @@ public final class MongoPublishAutoConfiguration {
         Binder.get(environment).bind("outbox.housekeeping.retention", Duration.class).isBound()
             ? properties.getHousekeeping().getRetention()
             : null;
-    if (installs || retention != null) { // Skip this call if there is nothing to install or configure, so that the application can start without its database.
+    if (installs
+        || retention
+            != null) { // Skip this call if there is nothing to install or configure, so that the
+      // application can start without its database.
       outbox.current().keepPublishedEvents(retention);
     }
     return outbox;

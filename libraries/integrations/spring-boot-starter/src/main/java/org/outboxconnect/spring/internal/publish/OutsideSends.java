@@ -11,7 +11,10 @@ import org.outboxconnect.spring.internal.Requests;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Reports the Kafka sends that happen outside a transaction, and so are still dual writes, and the sends in a transaction that cannot commit. Thread-safe. */
+/**
+ * Reports the Kafka sends that happen outside a transaction, and so are still dual writes, and the
+ * sends in a transaction that cannot commit. Thread-safe.
+ */
 final class OutsideSends {
   private static final Log LOG = LogFactory.getLog(OutsideSends.class);
   private static final int MAX_CALL_SITES = 1_000;

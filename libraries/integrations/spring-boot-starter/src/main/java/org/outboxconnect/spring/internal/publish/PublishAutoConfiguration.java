@@ -70,7 +70,9 @@ public final class PublishAutoConfiguration {
       JsonCodec json,
       BeanFactory beans,
       ObjectProvider<Migrations> migrations) {
-    migrations.ifAvailable(applied -> {}); // Create the Migrations bean first, because it applies the migrations and stores the outbox table's name in the properties.
+    migrations.ifAvailable(
+        applied -> {}); // Create the Migrations bean first, because it applies the migrations and
+    // stores the outbox table's name in the properties.
     OutboxWriter.Builder writer =
         OutboxWriter.builder()
             .mode(properties.getMode())
@@ -122,7 +124,8 @@ public final class PublishAutoConfiguration {
   }
 
   /**
-   * Creates the bean through which Kafka templates, and an application's own {@code OutboxProducer}, write their records in Spring's current transaction.
+   * Creates the bean through which Kafka templates, and an application's own {@code
+   * OutboxProducer}, write their records in Spring's current transaction.
    */
   @Bean
   @ConditionalOnMissingBean

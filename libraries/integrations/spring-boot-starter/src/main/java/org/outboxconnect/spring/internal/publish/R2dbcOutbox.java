@@ -39,7 +39,10 @@ final class R2dbcOutbox implements ReactiveOutbox {
   private static final String ENDED = "outbox_transaction_has_ended";
 
   /**
-   * The SQL expression that replaces a command's first parameter. If the command runs in the expected transaction, the expression returns that parameter. In any other transaction, it casts an invalid text to an array, which makes the command fail. That text includes a parameter, because the planner could evaluate a constant text, and fail, while it builds a generic plan.
+   * The SQL expression that replaces a command's first parameter. If the command runs in the
+   * expected transaction, the expression returns that parameter. In any other transaction, it casts
+   * an invalid text to an array, which makes the command fail. That text includes a parameter,
+   * because the planner could evaluate a constant text, and fail, while it builds a generic plan.
    */
   private static final String FIRST_PARAMETER =
       "(CASE WHEN pg_catalog.pg_current_xact_id_if_assigned()::text = $%1$d THEN $1::text[] ELSE ('"
@@ -118,7 +121,10 @@ final class R2dbcOutbox implements ReactiveOutbox {
   }
 
   /**
-   * Runs the commands, but only in the transaction that the server has open now. When a subscription is cancelled, another thread rolls the transaction back, and the driver learns of that later than the server. Without this check, a command could run after that ROLLBACK, and commit its event without the application's other changes.
+   * Runs the commands, but only in the transaction that the server has open now. When a
+   * subscription is cancelled, another thread rolls the transaction back, and the driver learns of
+   * that later than the server. Without this check, a command could run after that ROLLBACK, and
+   * commit its event without the application's other changes.
    */
   private static Flux<Long> run(Connection connection, List<OutboxWriter.Command> commands) {
     if (commands.isEmpty()) {

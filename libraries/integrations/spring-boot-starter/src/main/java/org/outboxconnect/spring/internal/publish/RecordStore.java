@@ -3,7 +3,10 @@ package org.outboxconnect.spring.internal.publish;
 import java.util.Optional;
 import org.outboxconnect.client.OutboxEvent;
 
-/** The operations of an outbox that {@link SpringTransaction} needs in order to store the application's Kafka sends as events. */
+/**
+ * The operations of an outbox that {@link SpringTransaction} needs in order to store the
+ * application's Kafka sends as events.
+ */
 interface RecordStore {
   /** The running transaction on the outbox's database. */
   Optional<Tracked> transaction();

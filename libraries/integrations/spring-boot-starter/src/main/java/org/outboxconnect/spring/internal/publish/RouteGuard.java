@@ -7,7 +7,10 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Keeps an application statement from running in the wrong database of a routing data source. Behind a {@code LazyConnectionDataSourceProxy}, the first statement selects the database for the whole transaction, even if that statement writes an event. If an event came first, this guard refuses an application statement for which the router would select another database.
+ * Keeps an application statement from running in the wrong database of a routing data source.
+ * Behind a {@code LazyConnectionDataSourceProxy}, the first statement selects the database for the
+ * whole transaction, even if that statement writes an event. If an event came first, this guard
+ * refuses an application statement for which the router would select another database.
  */
 final class RouteGuard {
 
@@ -21,12 +24,14 @@ final class RouteGuard {
   }
 
   /**
-   * Runs the starter's own statements. If they are the first statements of the transaction, it remembers which database the router selects for them.
+   * Runs the starter's own statements. If they are the first statements of the transaction, it
+   * remembers which database the router selects for them.
    */
   void publish(Runnable statements) {
     if (!hasStatement && selectedByEvent == null) {
       Optional<Object> target = DataSources.currentTarget(router);
-      // Ask the router a second time, and remember no database if the answers differ. A router that balances load chooses another target each time.
+      // Ask the router a second time, and remember no database if the answers differ. A router that
+      // balances load chooses another target each time.
       selectedByEvent =
           target.equals(DataSources.currentTarget(router)) ? target.orElse(null) : null;
     }

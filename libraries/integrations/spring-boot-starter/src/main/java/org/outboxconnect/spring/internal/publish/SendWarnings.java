@@ -6,7 +6,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.outboxconnect.client.internal.CallSites;
 
-/** Logs warnings for one transaction if its code seems to assume that a completed send is already in Kafka. A send through the outbox completes as soon as its record is written, so the send's callback runs inside the transaction, which can still roll back. */
+/**
+ * Logs warnings for one transaction if its code seems to assume that a completed send is already in
+ * Kafka. A send through the outbox completes as soon as its record is written, so the send's
+ * callback runs inside the transaction, which can still roll back.
+ */
 final class SendWarnings {
 
   private final OutsideSends log;
@@ -26,7 +30,9 @@ final class SendWarnings {
   }
 
   /**
-   * Warns after a rollback if the sender may not know that its records were discarded. That is likely if the rollback happens during a call of {@code commit}: the code that began the failed transaction still tried to commit it, so that code has not seen the exception.
+   * Warns after a rollback if the sender may not know that its records were discarded. That is
+   * likely if the rollback happens during a call of {@code commit}: the code that began the failed
+   * transaction still tried to commit it, so that code has not seen the exception.
    */
   void afterRollback(boolean hasFailed) {
     if (hasFailed && StackWalker.getInstance().walk(all -> all.anyMatch(SendWarnings::commits))) {
@@ -42,12 +48,14 @@ final class SendWarnings {
   }
 
   /**
-   * Names the innermost send callback in the current stack, if it runs inside the transaction. If the callback is a method reference, the result names the application code that called it.
+   * Names the innermost send callback in the current stack, if it runs inside the transaction. If
+   * the callback is a method reference, the result names the application code that called it.
    */
   private static Optional<String> inlineCallback() {
     List<StackFrame> frames = StackWalker.getInstance().walk(all -> all.toList());
     List<StackFrame> callers = frames.stream().dropWhile(frame -> !runsCallback(frame)).toList();
-    // Report the callback only if Spring's transaction code is among its callers. If it is not, the transaction began inside the callback, so the callback does not run inside the transaction.
+    // Report the callback only if Spring's transaction code is among its callers. If it is not, the
+    // transaction began inside the callback, so the callback does not run inside the transaction.
     if (callers.stream().noneMatch(SendWarnings::isOfTransaction)) {
       return Optional.empty();
     }

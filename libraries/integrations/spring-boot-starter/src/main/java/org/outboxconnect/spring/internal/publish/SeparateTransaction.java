@@ -24,7 +24,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /**
  * Commits a write outside Spring's transactions. It prefers an idle connection that the thread
- * already holds, because threads that each hold a connection and wait for a second connection can exhaust the pool.
+ * already holds, because threads that each hold a connection and wait for a second connection can
+ * exhaust the pool.
  */
 final class SeparateTransaction {
   private static final String HINT =
@@ -57,7 +58,9 @@ final class SeparateTransaction {
   }
 
   /**
-   * Takes a further connection from the pool. If every connection of the pool would then belong to a thread that waits for a further one, none of them could continue. In that case this thread fails instead of waiting, which lets the others continue.
+   * Takes a further connection from the pool. If every connection of the pool would then belong to
+   * a thread that waits for a further one, none of them could continue. In that case this thread
+   * fails instead of waiting, which lets the others continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
     int held = heldConnections(source);
@@ -128,7 +131,10 @@ final class SeparateTransaction {
   private static boolean isWritable(Connection connection) {
     try {
       return !connection.isClosed() && !connection.isReadOnly();
-    } catch (SQLException busy) { // MySQL's driver answers isReadOnly() by querying the server, and that query fails while the connection is streaming a result.
+    } catch (
+        SQLException
+            busy) { // MySQL's driver answers isReadOnly() by querying the server, and that query
+      // fails while the connection is streaming a result.
       return false;
     }
   }

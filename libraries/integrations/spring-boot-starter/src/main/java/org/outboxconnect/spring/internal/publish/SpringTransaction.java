@@ -10,7 +10,10 @@ import org.outboxconnect.spring.Outbox;
 import org.outboxconnect.spring.internal.Requests;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Lets {@code OutboxProducer} write in Spring's transaction, or in a separate transaction if Spring has none. */
+/**
+ * Lets {@code OutboxProducer} write in Spring's transaction, or in a separate transaction if Spring
+ * has none.
+ */
 record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     implements CurrentTransaction {
 
@@ -31,7 +34,11 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     Tracked transaction = writable().filter(open -> !Requests.isSending()).orElse(null);
     event.topic().ifPresent(topic -> noteOrder(topic, transaction));
     if (!(outbox.get() instanceof RecordStore store)) {
-      outbox.get().publish(event); // The test kit or the application has supplied its own Outbox bean, which only offers publish.
+      outbox
+          .get()
+          .publish(
+              event); // The test kit or the application has supplied its own Outbox bean, which
+      // only offers publish.
     } else if (transaction != null) {
       if (transaction.execution.isRollbackOnly()) {
         outside.reportDoomed(event.topic().orElseThrow());

@@ -28,13 +28,19 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The state of one transaction that {@link TransactionTracker} follows. Its callbacks run before all other transaction synchronizations. Immediately before the commit, it runs the <i>last check</i>, which throws if the transaction must not commit, for example because one of its events could not be written.
+ * The state of one transaction that {@link TransactionTracker} follows. Its callbacks run before
+ * all other transaction synchronizations. Immediately before the commit, it runs the <i>last
+ * check</i>, which throws if the transaction must not commit, for example because one of its events
+ * could not be written.
  */
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
 
-  /** The aggregates that this transaction, or a suspended outer transaction, has locked for its events. */
+  /**
+   * The aggregates that this transaction, or a suspended outer transaction, has locked for its
+   * events.
+   */
   final Set<List<String>> locks = new LinkedHashSet<>();
 
   /** The topics to which this transaction has sent records. */
@@ -68,14 +74,16 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private boolean hasFailed; // a statement or an inner transactional method has failed
   private boolean flushing;
   private boolean isCompleting;
-  private @Nullable Integer outcome; // the completion status, such as STATUS_COMMITTED; null until Spring reports it
+  private @Nullable Integer
+      outcome; // the completion status, such as STATUS_COMMITTED; null until Spring reports it
 
   private record Saved(Map<Runnable, Integer> afterCommit, int locks) {}
 
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // Count the manager's own resource as this transaction's even if another tracked transaction owns it, because the JDBC manager takes over
+    // Count the manager's own resource as this transaction's even if another tracked transaction
+    // owns it, because the JDBC manager takes over
     // the connection that an ended JPA transaction has left bound.
     Object begun =
         manager instanceof ResourceTransactionManager own
@@ -138,7 +146,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the starter's own statements, which the {@link RouteGuard} must not mistake for statements of the application.
+   * Runs the starter's own statements, which the {@link RouteGuard} must not mistake for statements
+   * of the application.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -154,26 +163,39 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        holder.getConnection().createStatement().close(); // Creating a statement triggers the StatementHook, which makes the TransactionGuard set the mark by which it detects a rollback.
+        holder
+            .getConnection()
+            .createStatement()
+            .close(); // Creating a statement triggers the StatementHook, which makes the
+        // TransactionGuard set the mark by which it detects a rollback.
       } catch (SQLException unavailable) {
-        // Ignore the failure. Spring is about to create a savepoint on this connection, which fails in the same way and reports the error.
+        // Ignore the failure. Spring is about to create a savepoint on this connection, which fails
+        // in the same way and reports the error.
       }
     }
   }
 
   /**
-   * Marks the transaction for rollback because an event is missing. It joins the transaction as a participant, like an inner {@code @Transactional} method, and sets the flag there, so that the commit throws. If the flag were set on the status of the code that began the transaction, Spring would roll back without an exception.
+   * Marks the transaction for rollback because an event is missing. It joins the transaction as a
+   * participant, like an inner {@code @Transactional} method, and sets the flag there, so that the
+   * commit throws. If the flag were set on the status of the code that began the transaction,
+   * Spring would roll back without an exception.
    */
   void setRollbackOnly() {
     lacksEvent = true;
     TransactionStatus participant =
         manager.getTransaction(
             new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY));
-    participant.setRollbackOnly(); // Set the flag explicitly, because the manager may be configured to ignore a participant's rollback.
+    participant
+        .setRollbackOnly(); // Set the flag explicitly, because the manager may be configured to
+    // ignore a participant's rollback.
     manager.rollback(participant);
   }
 
-  /** Flushes the pending JPA changes. It does nothing if it is called from an entity callback while a flush is already running. */
+  /**
+   * Flushes the pending JPA changes. It does nothing if it is called from an entity callback while
+   * a flush is already running.
+   */
   void flushEntities() {
     if (!flushing && execution instanceof TransactionStatus status) {
       flushing = true;
@@ -191,12 +213,14 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the last check after Spring's callbacks, unless the check has to wait for Hibernate's flush. In that case, {@link HibernateTransaction} calls {@link #check} after the flush.
+   * Runs the last check after Spring's callbacks, unless the check has to wait for Hibernate's
+   * flush. In that case, {@link HibernateTransaction} calls {@link #check} after the flush.
    */
   void beforeManagerCommits() {
     flushing = true;
     isPastLastCheck = hibernate == null;
-    // With Hibernate, if a TransactionGuard watches the statements, leave the check until after the flush. The guard can verify only once that the database has not ended the transaction.
+    // With Hibernate, if a TransactionGuard watches the statements, leave the check until after the
+    // flush. The guard can verify only once that the database has not ended the transaction.
     if (hibernate == null || guarded == null || lacksEvent) {
       check();
     }
@@ -204,16 +228,22 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
 
   /**
    * Throws if the transaction must not commit. It reads the rollback-only flag again, because
-   * Spring and Hibernate read their flags before they run the callbacks, and a callback can still set the flag.
+   * Spring and Hibernate read their flags before they run the callbacks, and a callback can still
+   * set the flag.
    */
   private void check() {
     try {
-      if (lacksEvent && execution.isRollbackOnly()) { // Test both, because a rollback to a savepoint clears the rollback-only flag, and the transaction may then commit.
+      if (lacksEvent
+          && execution
+              .isRollbackOnly()) { // Test both, because a rollback to a savepoint clears the
+        // rollback-only flag, and the transaction may then commit.
         throw TransactionGuard.missingEvent();
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Throw another type, and keep this exception for reportRefusal. On an UnexpectedRollbackException, Spring would assume that the transaction is already rolled back, and Spring's cleanup would then commit it.
+      // Throw another type, and keep this exception for reportRefusal. On an
+      // UnexpectedRollbackException, Spring would assume that the transaction is already rolled
+      // back, and Spring's cleanup would then commit it.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
     } catch (AbortedTransactionException aborted) {
@@ -287,7 +317,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   public void afterCommit() {
     outcome = STATUS_COMMITTED;
     if (lacksEvent && hibernate != null && hibernate.hasRolledBack) {
-      throw TransactionGuard.missingEvent(); // Spring missed the rollback-only flag, and Hibernate rolled back silently
+      throw TransactionGuard
+          .missingEvent(); // Spring missed the rollback-only flag, and Hibernate rolled back
+      // silently
     }
     if (wakeUp != null && !afterCommit.isEmpty()) {
       wakeUp.run();
@@ -314,7 +346,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Rolls the connection back directly. If a callback throws a TransactionException, Spring skips its own rollback, and Spring's cleanup of the connection would then commit the transaction.
+   * Rolls the connection back directly. If a callback throws a TransactionException, Spring skips
+   * its own rollback, and Spring's cleanup of the connection would then commit the transaction.
    */
   private void rollBack(DataSource source) {
     if (TransactionSynchronizationManager.getResource(source) instanceof ConnectionHolder holder) {

@@ -9,8 +9,11 @@ import org.outboxconnect.sql.internal.Sql;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
- * Keeps a transaction from committing after the database or the writer has rolled it back. On databases other than PostgreSQL, the statements that follow a caught deadlock begin a new transaction, in which the
- * event would commit without the earlier changes. To detect that, the guard sets a <i>mark</i>, such as a savepoint, which disappears when the transaction ends. The mark has to be set before the transaction's first statement.
+ * Keeps a transaction from committing after the database or the writer has rolled it back. On
+ * databases other than PostgreSQL, the statements that follow a caught deadlock begin a new
+ * transaction, in which the event would commit without the earlier changes. To detect that, the
+ * guard sets a <i>mark</i>, such as a savepoint, which disappears when the transaction ends. The
+ * mark has to be set before the transaction's first statement.
  */
 final class TransactionGuard {
 
@@ -26,7 +29,10 @@ final class TransactionGuard {
     try {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      mark = () -> false; // A mark that is never intact fails the commit, but only in a transaction that publishes, because the others do not check the mark.
+      mark =
+          () ->
+              false; // A mark that is never intact fails the commit, but only in a transaction that
+      // publishes, because the others do not check the mark.
     }
   }
 

@@ -20,7 +20,8 @@ import org.springframework.util.ClassUtils;
 /**
  * Follows the transactions of every transaction manager bean. After a commit or rollback, Spring
  * still hands out the old connection to callbacks, and what they write on it is lost or commits
- * separately. The JDBC driver cannot tell that Spring's transaction has ended, so the end of each transaction is recorded here.
+ * separately. The JDBC driver cannot tell that Spring's transaction has ended, so the end of each
+ * transaction is recorded here.
  */
 final class TransactionTracker implements BeanPostProcessor {
   static final boolean HAS_HIBERNATE =
@@ -30,12 +31,15 @@ final class TransactionTracker implements BeanPostProcessor {
               TransactionTracker.class.getClassLoader());
 
   /**
-   * The thread's transactions, innermost first. Spring's list of synchronizations cannot serve instead, because it lacks the suspended transactions, and is copied and sorted for each call.
+   * The thread's transactions, innermost first. Spring's list of synchronizations cannot serve
+   * instead, because it lacks the suspended transactions, and is copied and sorted for each call.
    */
   private static final ThreadLocal<Deque<Tracked>> STACK = ThreadLocal.withInitial(ArrayDeque::new);
 
   /**
-   * The thread's last ended transaction, which has to remain visible to the transaction listeners that run after the starter's own listener. The reference is weak, because after those listeners there is no further callback in which it could be cleared.
+   * The thread's last ended transaction, which has to remain visible to the transaction listeners
+   * that run after the starter's own listener. The reference is weak, because after those listeners
+   * there is no further callback in which it could be cleared.
    */
   private static final ThreadLocal<WeakReference<Tracked>> LAST_ENDED =
       ThreadLocal.withInitial(() -> new WeakReference<>(null));
@@ -54,7 +58,9 @@ final class TransactionTracker implements BeanPostProcessor {
     }
 
     /**
-     * Makes each {@link TransactionGuard} set its mark before a nested transaction creates its savepoint. The mark can itself be a savepoint. If it were set later, a rollback of the nested transaction would remove it.
+     * Makes each {@link TransactionGuard} set its mark before a nested transaction creates its
+     * savepoint. The mark can itself be a savepoint. If it were set later, a rollback of the nested
+     * transaction would remove it.
      */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -79,8 +85,8 @@ final class TransactionTracker implements BeanPostProcessor {
     }
 
     /**
-     * Starts the last check of whether the transaction may commit, after all BEFORE_COMMIT callbacks. An exception from the check rolls the
-     * transaction back.
+     * Starts the last check of whether the transaction may commit, after all BEFORE_COMMIT
+     * callbacks. An exception from the check rolls the transaction back.
      */
     @Override
     public void beforeCommit(TransactionExecution transaction) {
@@ -132,7 +138,10 @@ final class TransactionTracker implements BeanPostProcessor {
     }
   }
 
-  /** Returns the open transaction that holds the thread's resource from this factory, such as the connection from a data source. */
+  /**
+   * Returns the open transaction that holds the thread's resource from this factory, such as the
+   * connection from a data source.
+   */
   static Optional<Tracked> of(Object factory) {
     return ownerOf(TransactionSynchronizationManager.getResource(factory)).filter(Tracked::isOpen);
   }
@@ -153,7 +162,11 @@ final class TransactionTracker implements BeanPostProcessor {
    */
   static Stream<Tracked> all() {
     Deque<Tracked> stack = STACK.get();
-    stack.removeIf(each -> each.execution.isCompleted()); // Drop completed transactions here too, because after some failures Spring does not call the listener that removes them.
+    stack.removeIf(
+        each ->
+            each.execution
+                .isCompleted()); // Drop completed transactions here too, because after some
+    // failures Spring does not call the listener that removes them.
     return Stream.concat(
         stack.stream(),
         Stream.ofNullable(LAST_ENDED.get().get()).filter(last -> !last.execution.isCompleted()));

@@ -12,7 +12,10 @@ import org.outboxconnect.relay.RelayHealth;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.SmartLifecycle;
 
-/** Starts and stops the embedded relay with the application. The relay starts before the web server and the Kafka listeners, and stops only when no bean can send events any more. */
+/**
+ * Starts and stops the embedded relay with the application. The relay starts before the web server
+ * and the Kafka listeners, and stops only when no bean can send events any more.
+ */
 public final class ManagedRelay implements SmartLifecycle, DisposableBean {
 
   private final Supplier<OutboxRelay> starter;
@@ -36,7 +39,9 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Starts the relay now, unless it has been started before. This is needed if the application, while it is still starting, publishes an event that names its own topic. The relay has to register its list of such topics with the outbox before that event is written.
+   * Starts the relay now, unless it has been started before. This is needed if the application,
+   * while it is still starting, publishes an event that names its own topic. The relay has to
+   * register its list of such topics with the outbox before that event is written.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -102,7 +107,10 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Returns the action that notes this connection's database and wakes its tenant's relay. An application with a database for each tenant can run a relay for each of them (see {@link TenantRelays}). Run the action after the commit of the transaction that has published on this connection.
+   * Returns the action that notes this connection's database and wakes its tenant's relay. An
+   * application with a database for each tenant can run a relay for each of them (see {@link
+   * TenantRelays}). Run the action after the commit of the transaction that has published on this
+   * connection.
    */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);

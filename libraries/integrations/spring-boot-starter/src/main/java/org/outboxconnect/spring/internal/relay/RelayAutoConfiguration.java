@@ -83,7 +83,9 @@ public final class RelayAutoConfiguration {
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
     context
         .getBeanProvider(Migrations.class)
-        .ifAvailable(applied -> {}); // Create the Migrations bean first, because it locates the outbox table and stores the table's name in the properties.
+        .ifAvailable(
+            applied -> {}); // Create the Migrations bean first, because it locates the outbox table
+    // and stores the table's name in the properties.
     OutboxRelay.Builder builder =
         OutboxRelay.builder()
             .drainTimeout(properties.drainTimeout())

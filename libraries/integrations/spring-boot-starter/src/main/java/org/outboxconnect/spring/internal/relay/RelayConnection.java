@@ -6,8 +6,8 @@ import java.util.Map;
 public interface RelayConnection {
 
   /**
-   * Returns the current settings, which can change at run time, for example when the producer gets new credentials. This method is fast and
-   * thread-safe.
+   * Returns the current settings, which can change at run time, for example when the producer gets
+   * new credentials. This method is fast and thread-safe.
    */
   Map<String, Object> settings();
 }

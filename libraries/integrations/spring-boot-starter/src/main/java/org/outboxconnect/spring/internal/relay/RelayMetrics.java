@@ -29,7 +29,9 @@ final class RelayMetrics implements RelayListener {
     sessions = registry.counter(MeterNames.of("outbox.relay.sessions.opened", registry));
     polls = registry.timer(MeterNames.of("outbox.relay.polls", registry));
     String buckets = MeterNames.of("outbox.relay.buckets", registry);
-    if (registry.find(buckets).gauge() == null) { // Register the gauge only once. It already exists if this is a tenant's additional relay, or if the relay has been restarted.
+    if (registry.find(buckets).gauge()
+        == null) { // Register the gauge only once. It already exists if this is a tenant's
+      // additional relay, or if the relay has been restarted.
       Gauge.builder(buckets, relay, each -> each.health().map(RelayHealth::buckets).orElse(0))
           .register(registry);
     }

@@ -15,7 +15,10 @@ import org.springframework.context.annotation.ClassPathScanningCandidateComponen
 import org.springframework.core.type.filter.AnnotationTypeFilter;
 import org.springframework.util.ClassUtils;
 
-/** The embedded relay's setting {@code explicit.topics}. It lists the topics that an event may name explicitly, instead of using the topic of its aggregate type. */
+/**
+ * The embedded relay's setting {@code explicit.topics}. It lists the topics that an event may name
+ * explicitly, instead of using the topic of its aggregate type.
+ */
 public record RelayTopics(ExplicitTopics topics) {
 
   /**
@@ -43,7 +46,9 @@ public record RelayTopics(ExplicitTopics topics) {
               .filter(Topics::isLegal)
               .ifPresent(topics::add);
         } catch (IllegalArgumentException unresolved) {
-          // The class's topic has a placeholder that cannot be resolved. Skip the class, because it may belong to another Spring profile. If the application publishes such an event, that call reports the placeholder.
+          // The class's topic has a placeholder that cannot be resolved. Skip the class, because it
+          // may belong to another Spring profile. If the application publishes such an event, that
+          // call reports the placeholder.
         }
       }
     }

@@ -18,7 +18,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Makes Spring destroy the beans that can send first, then the outbox, then the relay, and the
- * database last. A bean that sends with a {@code KafkaTemplate} needs all of these, but Spring sees only its dependency on the template.
+ * database last. A bean that sends with a {@code KafkaTemplate} needs all of these, but Spring sees
+ * only its dependency on the template.
  */
 public final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
 
@@ -50,7 +51,8 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
           List.of("org.springframework.cloud.stream.function.StreamBridge"));
 
   /**
-   * The type of executors, which count as senders. With Spring's await-termination setting, an executor runs its last tasks while it is being destroyed, and those tasks can send.
+   * The type of executors, which count as senders. With Spring's await-termination setting, an
+   * executor runs its last tasks while it is being destroyed, and those tasks can send.
    */
   private static final String EXECUTOR = "java.util.concurrent.Executor";
 
@@ -75,7 +77,8 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
       Stream.concat(
               Stream.of(senders), Stream.concat(namesOf(EXECUTOR), withDestroyCallbacks(beans)))
           .sorted(
-              Comparator.<String>comparingInt(created::indexOf).reversed()) // keeps Spring's own order of destruction, newest bean first
+              Comparator.<String>comparingInt(created::indexOf)
+                  .reversed()) // keeps Spring's own order of destruction, newest bean first
           .forEach(name -> beans.registerDependentBean(BeanNames.of(NAME, beans), name));
     }
     List<String> needed = List.of();
@@ -89,8 +92,9 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
   }
 
   /**
-   * Returns the beans with destroy callbacks. They count as senders, because such a callback can look up a template and send. It omits the
-   * beans that the outbox needs, such as a database tunnel.
+   * Returns the beans with destroy callbacks. They count as senders, because such a callback can
+   * look up a template and send. It omits the beans that the outbox needs, such as a database
+   * tunnel.
    */
   private Stream<String> withDestroyCallbacks(ConfigurableListableBeanFactory beans) {
     Set<String> needed = new HashSet<>();

@@ -31,8 +31,9 @@ import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Runs a relay for each <i>tenant</i>, which is a target of a routing data source other than the one that the application's own relay reads. It also reports every database that
- * has received events but has no relay. Thread-safe.
+ * Runs a relay for each <i>tenant</i>, which is a target of a routing data source other than the
+ * one that the application's own relay reads. It also reports every database that has received
+ * events but has no relay. Thread-safe.
  */
 final class TenantRelays {
 
@@ -48,7 +49,11 @@ final class TenantRelays {
   private final ScheduledExecutorService thread;
   private Map<String, String> logged = Map.of();
 
-  /** The databases that had already received events ({@link #written}) when the last search for new tenants began. Only these are reported as having no relay, because the next search may still start a relay for the others. */
+  /**
+   * The databases that had already received events ({@link #written}) when the last search for new
+   * tenants began. Only these are reported as having no relay, because the next search may still
+   * start a relay for the others.
+   */
   private volatile Set<String> reviewed = Set.of();
 
   private volatile @Nullable String primaryDatabase;
@@ -126,7 +131,8 @@ final class TenantRelays {
   }
 
   /**
-   * Returns the router's targets with their keys. It omits the target that the router selects when no tenant is set, because the application's own relay reads that target.
+   * Returns the router's targets with their keys. It omits the target that the router selects when
+   * no tenant is set, because the application's own relay reads that target.
    */
   private Map<DataSource, String> targets() {
     Map<DataSource, String> targets = new HashMap<>();
@@ -229,12 +235,16 @@ final class TenantRelays {
   }
 
   /**
-   * Closes the application's relay and those of all tenants. A closing relay first publishes its waiting events. All relays do so concurrently, so that the shutdown time does not grow with their number.
+   * Closes the application's relay and those of all tenants. A closing relay first publishes its
+   * waiting events. All relays do so concurrently, so that the shutdown time does not grow with
+   * their number.
    */
   void closeWith(OutboxRelay application) {
     List<CompletableFuture<Void>> closing = new ArrayList<>(List.of(closeAsync(application)));
     try {
-      if (!reviewed.containsAll(written)) { // Search for tenants once more, because a tenant that has just received its first events may have no relay yet.
+      if (!reviewed.containsAll(
+          written)) { // Search for tenants once more, because a tenant that has just received its
+        // first events may have no relay yet.
         thread.submit(this::refresh).get(LAST_SEARCH_SECONDS, TimeUnit.SECONDS);
       }
     } catch (ExecutionException | TimeoutException e) {

@@ -10,7 +10,8 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
 
 /**
  * Parses the messages of pgoutput, protocol version 1, for the connector and for {@code outboxctl
- * spill}. A spill stores messages that the connector reads later, so both programs must interpret the messages in the same way.
+ * spill}. A spill stores messages that the connector reads later, so both programs must interpret
+ * the messages in the same way.
  */
 public final class PgOutput {
 
@@ -64,7 +65,10 @@ public final class PgOutput {
   /** A message that the relay does not need: Update, Delete, Truncate, Type or Origin. */
   public record Ignored() implements Message {}
 
-  /** Thrown if the server sends a kind of message or value that this version of the protocol does not define. */
+  /**
+   * Thrown if the server sends a kind of message or value that this version of the protocol does
+   * not define.
+   */
   public static final class UnexpectedMessageException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 

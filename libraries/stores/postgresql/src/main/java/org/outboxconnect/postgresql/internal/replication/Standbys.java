@@ -9,7 +9,10 @@ import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.internal.standby.SynchronousStandbys;
 
 /**
- * Checks how much WAL has reached the standbys that can take over a slot after a failover. If an event was moved from the slot into a table, the slot may advance past the event only when those standbys have the new row. If the slot advanced earlier, a promoted standby would have the event neither in the slot nor in the table.
+ * Checks how much WAL has reached the standbys that can take over a slot after a failover. If an
+ * event was moved from the slot into a table, the slot may advance past the event only when those
+ * standbys have the new row. If the slot advanced earlier, a promoted standby would have the event
+ * neither in the slot nor in the table.
  *
  * @param installation the quoted schema of the outbox migrations
  */
@@ -18,11 +21,14 @@ public record Standbys(Connection primary, String installation, String slot) {
   private static final long MAX_PAUSE_MILLIS = 50;
 
   /**
-   * Returns the value of {@code synchronous_commit} for a transaction that moves an event into a table, so that the row is as durable as a row that a writer commits.
+   * Returns the value of {@code synchronous_commit} for a transaction that moves an event into a
+   * table, so that the row is as durable as a row that a writer commits.
    */
   public static String commitLevel(Connection primary) throws SQLException {
     String names = Queries.one(primary, "SHOW synchronous_standby_names", row -> row.getString(1));
-    // Commit only locally if synchronous_standby_names matches the connection that reads the slot. That reader then counts as a synchronous standby, so with "on" its commit would wait for its own confirmation.
+    // Commit only locally if synchronous_standby_names matches the connection that reads the slot.
+    // That reader then counts as a synchronous standby, so with "on" its commit would wait for its
+    // own confirmation.
     return new SynchronousStandbys(names).matchesConnector() ? "local" : "on";
   }
 
