@@ -15,7 +15,8 @@ END IF;
 SET LOCAL check_function_bodies = off;
 
 EXECUTE pg_catalog.replace($source$
--- Drops two leftover functions. The uninstall of 0.6.0 and earlier does not know them, and leaves them behind.
+-- Drops two functions if an earlier installation has left them behind. The uninstall script of release 0.6.0 and earlier
+-- does not know these functions, so it does not remove them.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -34,10 +35,12 @@ CREATE TABLE inbox (
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
--- Truncation takes an exclusive lock, for which a standby cancels queries.
+-- Vacuum must not truncate the table. Truncation takes an exclusive lock, and a standby cancels queries to replay that
+-- lock.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
--- This is a B-tree index, because the cheaper BRIN reads the whole table again once freed pages have been reused.
+-- This is a B-tree index, although a BRIN index would be cheaper. Once new rows have reused the pages that pruning has
+-- freed, a search with BRIN would have to read the whole table.
 CREATE INDEX inbox_received_at ON inbox (received_at);
 
 COMMENT ON TABLE inbox IS
@@ -60,7 +63,7 @@ CREATE TABLE inbox_progress (
   CONSTRAINT inbox_progress_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT inbox_progress_finished_is_started CHECK (finished_to <= started_to)
 ) WITH (
-  fillfactor = 50, -- each row is updated twice a batch: on its page, without the index
+  fillfactor = 50, -- leaves room for HOT updates, because each row is updated twice per batch
   vacuum_truncate = off, toast.vacuum_truncate = off);
 
 COMMENT ON TABLE inbox_progress IS
@@ -109,7 +112,8 @@ CREATE TABLE inbox_parked (
   CONSTRAINT inbox_parked_attempts CHECK (attempts >= 0)
 );
 
--- Finds the first record of a key at once, however many wait behind it. The index is partial, so that a planner without
+-- This index finds the first dead letter of a record key at once, however many later records of that key wait behind it.
+-- The index is partial, so that a planner without
 -- statistics never uses it in place of the primary key.
 CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
   WHERE key_hash IS NOT NULL;
@@ -131,7 +135,8 @@ COMMENT ON COLUMN inbox_parked.retry IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- The existing table becomes the default partition, so no row is moved.
+-- Converts the inbox to a table with daily partitions. The existing table becomes the default partition, so no row is
+-- moved.
 CREATE FUNCTION inbox_create_partitioned(days_ahead integer DEFAULT 7) RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -170,8 +175,10 @@ COMMENT ON FUNCTION inbox_create_partitioned(integer) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates each partition as a new table, and then attaches it. CREATE TABLE ... PARTITION OF would lock out all
--- consumers.
+-- Creates the missing daily partitions of the inbox. It creates each partition as a new table, and then attaches it. It
+-- does not use CREATE TABLE ... PARTITION OF, which would
+-- lock out all consumers. Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each
+-- partition directly. This grant is omitted if the inbox has row-level security, which a direct read would bypass.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -268,7 +275,8 @@ COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
 
 -- Makes one attempt, in one transaction, to drop an empty partition. It returns why the partition was kept, or NULL. It
--- never waits for long, because all consumers queue behind a lock request.
+-- never waits for long, because all consumers queue behind a lock request. It does not even request the lock if a
+-- transaction that is older than a second uses the inbox, because such a transaction may run for much longer.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'
@@ -345,7 +353,8 @@ COMMENT ON FUNCTION inbox_id_time(uuid) IS 'Returns the timestamp of a UUIDv7.';
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- Lists the objects that the inbox migrations have created. scripts/migration generates the list. The list is kept in a
+-- function instead of a table, because tests truncate tables and a dump can omit their rows.
 -- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE FUNCTION inbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
@@ -391,7 +400,9 @@ COMMENT ON FUNCTION inbox_installed_objects() IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+-- scripts/migration sets the version number in the body. Roles that may not call this function read the number from its
+-- source text in pg_proc, so the SELECT line must keep its form. The second comment in the body exists for migration V8,
+-- which drops a leftover copy of this function only if its source contains the quoted text.
 CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -421,6 +432,9 @@ COMMENT ON FUNCTION inbox_partitions() IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Deletes a batch of the inbox rows that are older than "keep". It checks that the cutoff is in the past, instead of
+-- checking that "keep" is positive. The interval '1 month -29 days' is
+-- positive, but gives a cutoff in the future if the month that is subtracted is a February.
 CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -444,6 +458,12 @@ COMMENT ON FUNCTION inbox_prune(interval, integer) IS
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Deletes a batch of the inbox rows from before "until". The caller repeats the call, and passes the previous result
+-- "reached" as "after". Only the first call of such a series also deletes the dead letters of applied messages, because
+-- that step reads all of inbox_parked, the table of dead letters. In a partitioned inbox, the function truncates whole
+-- partitions where it can. It deletes single rows only
+-- from the default partition, and from old partitions that cannot be truncated because they hold a message that arrived
+-- late.
 CREATE FUNCTION inbox_prune_until(
   until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
   OUT deleted integer, OUT reached timestamptz
@@ -503,8 +523,9 @@ COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with t
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
 -- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
--- and applied at another. Its dead letter outlives every retention of the source topic, and a redrive would apply it
--- again once the inbox has pruned its ID.
+-- and applied at another. The dead letter remains, however short the retention of the source topic is. If it were not
+-- deleted here, a redrive would apply the message again once the inbox has pruned its ID. The DELETE is skipped if there
+-- are no dead letters, because it locks all partitions of the inbox.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -586,14 +607,20 @@ COMMENT ON FUNCTION inbox_empty_partition(timestamp with time zone) IS 'Part of 
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Tries a plain insert first, and uses ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
+-- Records message IDs in the inbox, and returns those that were already recorded. It tries a plain insert first, and uses
+-- ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
 -- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
--- when the plain insert fails, because duplicates are older than the rest, and version 7 IDs sort by age.
+-- when the plain insert fails, because it fails early: duplicates are older than the other messages, and version 7 UUIDs
+-- sort by age, so the duplicates are inserted first. Before the plain insert, an insert of no rows checks that the table
+-- has the unique key, and that the caller may read the key's columns.
 --
--- Both statements insert in the order of the IDs, or two batches that overlap could wait for each other.
+-- Both statements insert in the order of the IDs. Without that order, two batches that overlap could deadlock. The function
+-- also turns synchronous_commit on if it is off: the caller commits a Kafka offset after this transaction, so a crash must
+-- not undo the transaction.
 --
--- The function has no search_path of its own, so it finds the inbox that an INSERT of its caller finds. It has only the
--- caller's privileges.
+-- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
+-- statements. It runs with the caller's privileges, so a search_path that the caller chooses gives the caller no further
+-- access.
 CREATE FUNCTION inbox_record(consumer text, message_ids uuid[]) RETURNS SETOF uuid
 LANGUAGE plpgsql VOLATILE
 AS $function$
@@ -674,7 +701,9 @@ $block$;
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets the owner and the privileges of new objects. Every routine of the inbox runs with its caller's privileges.
+-- Sets the owner and the privileges of the objects that a migration has added. Every routine of the inbox runs with its
+-- caller's privileges. The roles that can read inbox_parked also get SELECT on each new table, so that their backups keep
+-- working.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -716,8 +745,8 @@ $block$;
 $source$, 'inbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Requires a database in UTF8. The consumer looks up the key of every record, and would fail at one that the encoding
--- cannot represent.
+-- Requires a database in UTF8. The consumer looks up the key of every Kafka record in the database. In another encoding,
+-- that query would fail for a key that the encoding cannot represent.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -729,8 +758,8 @@ BEGIN
 END
 $block$;
 
--- Lets monitors read the dead letters, but neither their keys nor their IDs. Without USAGE on the schema, a grant on
--- the table has no effect.
+-- Lets monitors read the dead letters, but neither their keys nor their IDs. The block below also grants USAGE on the
+-- schema, without which the grant on the table would have no effect.
 GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
 DO $block$
 BEGIN

@@ -15,7 +15,8 @@ END IF;
 SET LOCAL check_function_bodies = off;
 
 EXECUTE pg_catalog.replace($source$
--- At the end of an installation, outbox_merge_constraints hands these checks to outbox_check_event.
+-- At the end of an installation, outbox_merge_constraints replaces the CHECK constraints below with one constraint that
+-- calls outbox_check_event, which tests the same rules faster.
 CREATE TABLE outbox (
   id             uuid        NOT NULL,
   aggregate_type text        NOT NULL,
@@ -29,12 +30,12 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- The constraints refuse what the relay could never deliver, because there one bad row would stop all the others.
+  -- The constraints refuse what the relay could never deliver, because in the relay, one bad row would stop all the others.
   -- COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL parses the
   -- conditions again for each INSERT, so long conditions cost more than long values.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
-  -- Kafka allows 249 characters, '.events' takes 7.
+  -- Kafka allows 249 characters in a topic name, and the suffix '.events' takes 7 of them.
   CONSTRAINT outbox_aggregate_type_topic_length CHECK (length(aggregate_type) <= 242),
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
@@ -44,8 +45,9 @@ CREATE TABLE outbox (
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
     silent => true)),
-  -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. The text is
-  -- measured, not the stored form: 1e131071 is stored in a few bytes and sent in 131,072. A binary payload is stored as
+  -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. They measure the
+  -- text instead of the stored form, because the JSON number 1e131071, for example, is stored in a few bytes but sent as
+  -- 131,072 digits. A binary payload is stored as
   -- Base64, which is a third longer.
   CONSTRAINT outbox_payload_size CHECK (
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
@@ -56,9 +58,10 @@ CREATE TABLE outbox (
 -- Transient rows are inserted with published_at set, so they never touch this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
--- Makes autovacuum run early and at full speed, because a transient table consists of dead rows. The default threshold
--- of 20 % counts from a table that is empty, and the cost delay lets the table grow faster than it is cleaned. The
--- server setting autovacuum_naptime decides how often the launcher checks at all.
+-- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
+-- threshold, 20% of the live rows, does not suit a table that has no live rows, and the default cost delay lets the table
+-- grow faster than it is cleaned. The server setting autovacuum_naptime still decides how often autovacuum checks the
+-- table.
 ALTER TABLE outbox SET (
   autovacuum_vacuum_scale_factor = 0,
   autovacuum_vacuum_threshold = 1000,
@@ -68,8 +71,9 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- Finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at, the now() of
--- one transaction, whereas the two differ in rows that are published later. So a transient insert never touches this
+-- This index finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at,
+-- because both are the now() of the same transaction, whereas the two differ in rows that are published later. So a
+-- transient insert never touches this
 -- index. See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
@@ -140,7 +144,8 @@ COMMENT ON COLUMN outbox_adoptions.is_salted IS
   'Private: whether derived UUIDs also depend on the row, so that a reused ID gets another one.';
 COMMENT ON COLUMN outbox_adoptions.trigger_version IS 'Private: 1 for a trigger from before V13.';
 
--- This table has the constraints of an outbox, but not the columns by which relays recognise one.
+-- This table copies the constraints of the outbox, so that it accepts only valid events. The statements below drop or
+-- rename the columns by which relays recognise an outbox, so that no relay mistakes the queue for an outbox.
 CREATE TABLE outbox_adoption_queue (
   LIKE outbox INCLUDING CONSTRAINTS INCLUDING DEFAULTS,
   adoption_id uuid   NOT NULL,
@@ -182,12 +187,12 @@ COMMENT ON TABLE outbox_adoption_held IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records where the relay's repeated scans can start. A deleted row stays in its index until VACUUM removes it, which a
--- long snapshot prevents. A statement that looks for the first row would otherwise pass all that a drained backlog has
--- left.
+-- Stores bookmarks, which record where the relay's repeated scans can start. A deleted row stays in its index until VACUUM
+-- removes it, and a long-lived snapshot prevents that removal. Without a bookmark, a statement that looks for the first row
+-- would have to step over all the dead index entries that a delivered backlog has left.
 --
 -- The table is unlogged, so it writes no WAL, and joins no publication of all tables. Losing a bookmark costs only
--- time; outbox_note_new_rule explains why its own row may be lost too.
+-- time. outbox_note_new_rule also stores a list of open transactions here, and explains why that list may be lost too.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,
@@ -230,7 +235,9 @@ COMMENT ON COLUMN outbox_slots.relay_cluster IS 'outbox_cluster() at the relay''
 COMMENT ON COLUMN outbox_slots.relay_lsn IS
   'The highest LSN that OutboxCdcSource has confirmed. It is written first, so a slot beyond it was recreated or advanced by something else.';
 
--- The flags have a table of their own, so that neither the outbox tables nor the transient write path change.
+-- Each row of this table is a flag, which marks a row of an outbox as a fallback row. The flags are kept in a separate
+-- table instead of a column of the outbox, so that they affect neither the outbox tables nor the way in which a transient
+-- event is written.
 CREATE TABLE outbox_fallback (
   outbox_table      regclass NOT NULL,
   lsn               pg_lsn   NOT NULL,
@@ -256,7 +263,7 @@ COMMENT ON COLUMN outbox_fallback.retained IS
 CREATE TABLE outbox_heartbeat (
   slot_name         text        NOT NULL,
   beat_at           timestamptz NOT NULL,
-  lsn               bigint      NOT NULL, -- Debezium logs a warning for each pg_lsn column
+  lsn               bigint      NOT NULL, -- not pg_lsn, because Debezium logs a warning for each pg_lsn column
   system_identifier bigint      NOT NULL,
   acknowledged      timestamptz,
 
@@ -277,13 +284,16 @@ CREATE TABLE outbox_reads (
   PRIMARY KEY (slot_name, outbox_table)
 );
 
--- OWNED BY only makes the sequence change owner, and be dropped, with the other objects.
+-- The write function <table>_emit sets this sequence only to write a WAL record. The sequence has nothing to do with the
+-- column read_lsn. OWNED BY only ensures that the sequence changes its owner, and
+-- is dropped, together with the table.
 CREATE SEQUENCE outbox_separator OWNED BY outbox_reads.read_lsn;
 COMMENT ON SEQUENCE outbox_separator IS
   'Private: <table>_emit sets it to write a WAL record. Its value has no meaning.';
 
--- Liquibase's drop-first drops a table and then its sequence, which fails, unless the default of the owning column
--- names the sequence. Every insert supplies this column, so the default is never evaluated.
+-- Liquibase's option drop-first empties the schema by dropping each table and then its sequence. That fails unless the
+-- default of the owning column names the
+-- sequence. This default exists only for that reason. Every insert supplies the column, so the default is never evaluated.
 ALTER TABLE outbox_reads ALTER read_lsn SET DEFAULT '0/0'::pg_catalog.pg_lsn + pg_catalog.nextval('outbox_separator');
 
 COMMENT ON TABLE outbox_reads IS 'Private: what OutboxCdcSource has read from each outbox.';
@@ -344,8 +354,9 @@ COMMENT ON COLUMN outbox_copying.spilled_at IS
 COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
--- These values are not columns of outbox_registry: on PostgreSQL 18, sessions that have called outbox_entry would fail
--- once its type changes.
+-- These values have their own table instead of a new column in outbox_registry. outbox_entry returns a row of
+-- outbox_registry, and on PostgreSQL 18, a database session that has called that function would fail once the row type
+-- changes.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,
   copy_after interval
@@ -356,7 +367,8 @@ COMMENT ON COLUMN outbox_copy_times.copy_after IS 'NULL for never.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- No column is named aggregate_type, by which readers of a publication of all tables recognize an outbox.
+-- This table deliberately has no column named aggregate_type. Programs that read a publication of all tables recognize an
+-- outbox by that column, and must not mistake this table for an outbox.
 CREATE TABLE outbox_held (
   slot_name text NOT NULL,
   place bigint NOT NULL,
@@ -449,7 +461,8 @@ COMMENT ON TABLE outbox_held_discards IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- This small, frequently updated table lets outbox_mark_published tell a slot's rows from those of the slot before it.
+-- This small, frequently updated table lets outbox_mark_published distinguish the rows that the current slot has seen from
+-- the rows that were written before that slot was created.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,
@@ -479,8 +492,8 @@ COMMENT ON COLUMN outbox_marks.noted_lsn IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has
--- confirmed them all.
+-- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has confirmed
+-- all rows of the partition.
 CREATE TABLE outbox_partition_ends (
   partition regclass    NOT NULL,
   ends      timestamptz NOT NULL,
@@ -510,8 +523,9 @@ COMMENT ON TABLE outbox_discarded IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- These times are not columns of the registry: adding one there would break the cached plans of open sessions, and wait
--- for pg_dump.
+-- Stores the period that each outbox's possible gap covers. These times have their own table instead of new columns in
+-- outbox_registry. Adding a column there would break the cached plans of open database sessions, and would have to wait for
+-- a running pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,
@@ -596,7 +610,7 @@ CREATE TABLE outbox_replays (
   CONSTRAINT outbox_replays_pkey PRIMARY KEY (id)
 );
 
--- Two replays at once would interleave the events of an aggregate.
+-- Allows only one running replay per outbox, because two replays at once would interleave the events of an aggregate.
 CREATE UNIQUE INDEX outbox_replays_running ON outbox_replays (outbox_table) WHERE state = 'running';
 
 COMMENT ON TABLE outbox_replays IS
@@ -727,10 +741,12 @@ COMMENT ON FUNCTION outbox_allow_binary(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Adds a form of each write function that takes six text arguments. Six untyped arguments fit the row form and the
--- array form equally well. Only a form that takes text throughout wins against both, and it also wins if just one of
--- the first three is typed. A driver would then infer text for the last three, and could no longer pass an object or a
--- UUID. So this form exists only on request.
+-- Adds a form of each write function that takes six text arguments. Without it, a call with six untyped arguments is
+-- ambiguous, because it fits the form for one event and the form for arrays equally well. The only form that PostgreSQL
+-- prefers to both of them is a form with six text arguments. However, PostgreSQL also chooses the text form if a call gives
+-- a type for just one of the first three arguments. A driver would then infer text for the last three, and could no longer
+-- pass a JSON object or a
+-- UUID. This form is therefore created only on request.
 CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -757,6 +773,16 @@ $source$, 'outbox_home', home);
 EXECUTE pg_catalog.replace($source$
 -- Checks the event rules in a function, which is faster than separate constraints. PostgreSQL prepares a constraint
 -- again for each statement, but keeps the plans of a function.
+--
+-- The checks are skipped only while outbox_mark_published marks rows, which it announces with the setting outbox.marking. A
+-- value in published_at is not enough to skip them, because CDC also publishes a row that is inserted with that column set.
+-- A row is checked again when its published_at is reset to NULL.
+--
+-- outbox_merge_constraints makes the table call this function, and leaves a placeholder constraint, CHECK (true), for each
+-- rule. The table's owner switches a rule off by dropping or replacing its placeholder. A placeholder can also seem to be
+-- missing because it has been renamed, or because the transaction's snapshot is from before outbox_merge_constraints ran.
+-- In these two cases, the rule still applies. The worker of a logical replication subscription passes 0 as "outbox". Its
+-- rows are accepted, because the publishing database has checked them.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean
@@ -811,8 +837,10 @@ COMMENT ON FUNCTION outbox_check_event(oid, text, text, text, jsonb, jsonb, time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates an overload of <table><mode> that converts its arguments and calls the existing form. It starts with the
--- owner and the privileges of that form. Nothing happens if the overload exists, or if that form does not.
+-- Creates an overload of the write function <table><mode>, where "mode" is a suffix such as _write. The overload converts
+-- its arguments, and calls the existing form that has the argument types wrapped_types. The overload is given the
+-- owner and the privileges of that form. Nothing happens if the overload already exists, or if the form to be called is
+-- missing.
 CREATE FUNCTION outbox_create_overload(
   outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -855,8 +883,13 @@ COMMENT ON FUNCTION outbox_create_overload(regclass, text, text, text, text, tex
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates or replaces one form of <table><suffix>. A function that exists keeps its privileges. One that would not change
--- is left alone, because an event trigger may refuse DDL to the relay that calls this.
+-- Creates or replaces one form of the write function <table><suffix>: the row form, which writes one event, or the array
+-- form, which writes several. A function that exists keeps its privileges. A function that would not change is not
+-- replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
+--
+-- It fails if a function with this name is not ours, even if its argument types differ, because PostgreSQL would call that
+-- function instead of ours whenever it fits a caller's arguments better. It also fails if a function of ours belongs to a
+-- role other than the table's owner, because CREATE OR REPLACE would keep that owner.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void
@@ -933,7 +966,8 @@ COMMENT ON FUNCTION outbox_create_writer(outbox_registry, text, boolean, regtype
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Searches only the template for placeholders, so a part can contain any text of the user's.
+-- Replaces the placeholders in a template with the values in "parts". The inserted values are not searched for further
+-- placeholders, so they can safely contain any text that a user has supplied.
 CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -956,7 +990,7 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the qualified name of the function that writes to an outbox in the given mode. A partitioned outbox has no
--- _write, so it gets _append instead.
+-- function <table>_write, so for such an outbox the name of <table>_append is returned instead.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -969,8 +1003,10 @@ COMMENT ON FUNCTION outbox_function_name(regclass, text) IS 'Private: part of ou
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates all write functions of an outbox, including their wrappers and overloads. It also relaxes the table's
--- constraints for binary payloads, and creates its replay trigger.
+-- Generates all write functions of an outbox, including their wrappers and overloads. It first relaxes the table's
+-- constraints for binary payloads, because <table>_emit contains a copy of the constraints. It also creates the trigger
+-- that publishes a row again when its published_at is set to NULL. The overload for an array of text IDs takes its other
+-- arrays as varchar[]. A call that leaves only the IDs untyped therefore still resolves to the form with uuid[].
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1036,8 +1072,10 @@ $function$;
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
 -- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and
--- tombstones. It edits the existing conditions, so a size limit that was changed stays. Every row meets the new
--- conditions, so NOT VALID only saves the scan.
+-- tombstones. It edits the existing conditions, so a size limit that the user has changed is kept. The new constraints are
+-- added as NOT VALID only to avoid a scan of the table, since every existing row meets them. The function first takes a
+-- lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers do queue behind the lock
+-- request of ALTER TABLE, so that request times out after 200 ms.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -1067,7 +1105,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Creates a function that calls <table><mode>. It starts with the owner and the privileges of that function.
+-- Creates a wrapper, such as <table>_write_bytes, that calls the write function <table><mode>. "mode" is a suffix such as
+-- _write. The wrapper is given the owner and the privileges of the function that it calls. A wrapper that would not change
+-- is not replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -1130,7 +1170,13 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay.
--- A write mode is a preference: if the relay would not see that form of event, the function writes one that it sees.
+-- The row form writes one event, and the array form writes several. A write mode is only a preference: if the relay could
+-- not read an event in that mode, the generated function writes the event in a mode that the relay can read.
+--
+-- Logical decoding messages are used only with one shard, because every shard would publish every message. They are also
+-- not used if a constraint of the table reads a column that a message lacks. On PostgreSQL 15 and later, the generated
+-- _write and _emit functions set stats_fetch_consistency to none. Without that setting, a long transaction would keep
+-- seeing the slot's statistics as it first read them.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -1259,7 +1305,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the
--- event's content. It is STRICT: if no column is null, it is not called, and gives a NULL that coalesce passes over.
+-- event's content. The write functions call it as an argument of coalesce, and pass NULL as null_column if the event is
+-- valid. The function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce goes on to its next
+-- argument.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -1274,7 +1322,7 @@ $function$;
 COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
 
 -- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the
--- event's content. It is STRICT: if no rule is broken, it is not called, and gives a NULL that coalesce passes over.
+-- event's content. Like outbox_refuse_null, it is STRICT, so it does not run if broken_rule is NULL.
 CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -1353,7 +1401,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Lists the check constraints of an outbox. PostgreSQL prints a date, time or interval in a constraint according to the
--- session's settings. This function fixes those, so that sessions in different regions generate the same write functions.
+-- session's settings. This function uses fixed values for those settings, so that sessions in different regions generate
+-- the same write functions.
 CREATE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres'
@@ -1378,10 +1427,18 @@ COMMENT ON FUNCTION outbox_rules(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the body of a write function's array form, which checks the arguments and then runs the given statements.
--- These see six arrays of one length, no NULL among the IDs, and no header that names a topic.
+-- Returns the body of a write function's array form, which writes several events. The body checks the arguments and then
+-- runs the given statements. It refuses a read-only transaction, which includes every transaction on a standby, because
+-- PostgreSQL itself would allow a logical decoding message in a read-only transaction.
+-- The statements can rely on six arrays of the same length, no NULL among the IDs, and no header that names a topic.
 --
--- Released tools find an outbox by the text "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+-- The generated body must keep the following text, because the tools of earlier releases find an outbox by it:
+-- "coalesce(given.id, SCHEMA.outbox_uuidv7()".
+--
+-- The body first searches the text of the headers for our header names, which is cheaper than parsing them. It also parses
+-- headers that contain a Unicode escape, because an escape could spell such a name. For a JSON payload with an explicit
+-- topic, the body checks the size itself, because the table's constraint would apply the higher limit that is meant for
+-- binary payloads in Base64.
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1472,7 +1529,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns a statement that refuses every logical decoding message, if the outbox has a constraint that cannot be
--- checked for a message. Otherwise it returns NULL.
+-- checked for a message. It returns NULL if there is no such constraint. A constraint cannot be checked if it uses a column
+-- that a message lacks. Nor can it be checked if it is a renamed placeholder. outbox_merge_constraints leaves a
+-- placeholder, CHECK (true), for each standard rule, and only the placeholder's name identifies the rule.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1495,9 +1554,10 @@ COMMENT ON FUNCTION outbox_template_emit_refusal(regclass) IS 'Part of outbox_cr
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The rules are
--- those of the table, read from the catalog when the function is generated, and applied in PostgreSQL's order: columns
--- that must not be null, then constraints by name.
+-- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The statements
+-- check each event against the constraints of the outbox table, which are read from the catalog when the function is
+-- generated. The checks run in the order that PostgreSQL uses for a row: first the columns that must not be null, then the
+-- check constraints in the order of their names.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1599,7 +1659,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the values for the placeholders in the templates of a write function. Each write function has a row form for
--- one event, and an array form. Both are filled from the same templates, and these parts are all that differs.
+-- one event, and an array form for several events. Both forms are generated from the same templates, and differ only in
+-- these values.
 CREATE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1670,8 +1731,8 @@ COMMENT ON FUNCTION outbox_template_parts(regclass, boolean) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statement with which an array form calls outbox_refuse_trigger. Released tools recognize V20 by this
--- function, so it has to stay.
+-- Returns the statement with which the array form of a write function calls outbox_refuse_trigger. The tools of earlier
+-- releases detect schema version V20 by the existence of this function, so it must not be removed.
 CREATE FUNCTION outbox_template_refusal(outbox regclass, refuse_trigger regproc, seen text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1683,7 +1744,9 @@ COMMENT ON FUNCTION outbox_template_refusal(regclass, regproc, text) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them.
+-- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them. If the outbox's slot has
+-- been retired, which means dropped on purpose, the statements also flag the rows as fallback rows, so that the next relay
+-- reads them from the table.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1718,8 +1781,10 @@ COMMENT ON FUNCTION outbox_template_retained(outbox_registry, jsonb) IS 'Private
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the body of a write function's row form, around the given statements. Nearly every call writes one event, so
--- this form builds no arrays. It passes a call that may have to be refused to the array form, which reports the reason.
+-- Returns the body of a write function's row form, which writes one event by running the given statements. Nearly every
+-- call writes one event, so for speed this form builds no arrays. If a call may have to be refused, the row form passes it
+-- to the array form, which is the overload for several events. The array form then decides, and reports the reason for a
+-- refusal.
 CREATE FUNCTION outbox_template_row_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1766,7 +1831,11 @@ EXECUTE pg_catalog.replace($source$
 -- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
 -- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
 --
--- A pooled connection finds its cache expired at nearly every write, so one query evaluates all conditions.
+-- A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
+-- evaluates all conditions in one query. The cached result expires with the current second or WAL segment, which requires
+-- reading the current LSN. Aurora has no current LSN unless logical replication is on, so the LSN is read only if the slots
+-- have decoded a transaction, which proves that it is on. The block under IF false never runs. It only keeps the names of
+-- the slots and publications in the function's source, where outboxctl finds them if the registry has been truncated.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1838,8 +1907,9 @@ $function$;
 COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 
 -- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
--- of the query that checks the slots, and decide_copying has the statements that follow a successful check. The answer
--- "copy" always comes from outbox_needs_copies, which is expensive, so the fragments avoid calling it where they can.
+-- of the query that checks the slots, and decide_copying has the statements that follow a successful check. Only
+-- outbox_needs_copies can decide that copies are needed. That function is expensive, so the fragments avoid calling it
+-- where they can.
 CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -1883,7 +1953,8 @@ EXECUTE pg_catalog.replace($source$
 -- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
 -- the WAL, so the table stays empty.
 --
--- The function turns sequential scans off, because the planner prefers one on an empty table. See
+-- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
+-- delete from a table that it considers empty. See
 -- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
 CREATE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
@@ -1979,9 +2050,9 @@ COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Generates the UUID in the same way on all server versions, although PostgreSQL 18 has uuidv7(), so that a dump can be
--- restored anywhere. It has the milliseconds, then 12 bits for the fraction of a millisecond, then random bits (RFC
--- 9562, method 3).
+-- Generates a UUIDv7. It does not use uuidv7() of PostgreSQL 18, so that a dump can be restored on any server version. The
+-- UUID consists of the Unix time in milliseconds, 12 bits for the fraction of a millisecond, and random bits (RFC 9562,
+-- method 3).
 CREATE FUNCTION outbox_uuidv7() RETURNS uuid
 LANGUAGE sql VOLATILE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp
@@ -1998,8 +2069,9 @@ COMMENT ON FUNCTION outbox_uuidv7() IS 'Returns a new event ID: a UUIDv7 with mi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Runs the steps of an adoption, and commits between them. A procedure that commits can have no SET clause, so the work
--- is in functions.
+-- Adopts an application's existing outbox table: from then on, a trigger forwards the table's inserts to one of our
+-- outboxes. The procedure runs the steps of the adoption, and commits between them. A procedure that commits can have no
+-- SET clause to fix its search_path, so the work is done in functions.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
   header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
@@ -2056,7 +2128,10 @@ $function$;
 COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
   'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
 
--- Finds what would fail later, and rolls its changes back. The end of a table usually has its newest rows.
+-- Rehearses the adoption to find what would fail later, and rolls its changes back. It takes the sample rows from the last
+-- pages of the table, because those usually hold the newest rows. An adoption can mark each forwarded row by setting the
+-- table's own "published" column, and the rehearsal can show that this fails. The adoption then does not mark rows. That
+-- changes which unique indexes of the table are a problem, so the function repeats the checks of those indexes.
 CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -2116,6 +2191,11 @@ $function$;
 COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
   'Private: rehearses an adoption, reports what it will do, and changes nothing.';
 
+-- Warns if the order of the rows that the adoption has to send is uncertain. Rows of one aggregate that have equal values
+-- in the ordering columns can be ordered only by their system columns, which are not always reliable. A
+-- committed update changes xmin, so different values of xmin do not prove the order of the inserts. An update that was
+-- rolled back overwrites cmin, and sets xmax. The rows of one statement are ordered only by their address (ctid), but a
+-- small row can go to an earlier page, and CLUSTER moves all rows. The function warns in these cases.
 CREATE FUNCTION outbox_adoption_warn_order(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2198,6 +2278,9 @@ COMMENT ON FUNCTION outbox_adoption_columns(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Describes why the inserts of an adopted table (see outbox_adopt) may not be reaching the outbox. If the trigger was
+-- missing or the table was replaced, and the adoption does not track which rows it has forwarded, the rows that were
+-- inserted without the trigger cannot be identified. The message then asks the operator to send either all rows or none.
 CREATE FUNCTION outbox_adoption_fault(adoption outbox_adoptions, OUT code text, OUT message text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -2347,6 +2430,10 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_order_columns(outbox_adoptions) IS
   'Private: the other columns that may decide the order of rows.';
 
+-- Checks that the ID column of a table is unique before outbox_adopt, which makes an application's existing table a source
+-- of events, uses it for event IDs. A numeric ID without a default
+-- is suspect if it is unique only together with other columns, because the application probably counts per aggregate or
+-- tenant.
 CREATE FUNCTION outbox_adoption_id_problem(adoption outbox_adoptions, reads_rows boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2437,6 +2524,10 @@ COMMENT ON FUNCTION outbox_adoption_has_marker(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns whether the triggers that forward an adopted table's inserts still exist and have stayed enabled. outbox_adopt
+-- enables these triggers with ENABLE ALWAYS. If someone disables such a trigger and then runs a plain ENABLE
+-- TRIGGER, the trigger is in the ordinary enabled state instead. This function therefore also notices a trigger that was
+-- disabled for a while.
 CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2524,8 +2615,8 @@ COMMENT ON FUNCTION outbox_adoption_other_columns(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the code and the message of a fault in one of the adoptions that forward to an outbox, or NULLs if none has
--- one.
+-- Checks the adopted tables of an outbox, which are the application's own tables whose inserts a trigger forwards to that
+-- outbox. Returns the code and the message of one fault, or NULLs if there is no fault.
 CREATE FUNCTION outbox_adoption_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -2538,6 +2629,14 @@ COMMENT ON FUNCTION outbox_adoption_problem(regclass) IS 'Private: part of outbo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Guesses which columns of a table that outbox_adopt examines may decide whether a row still has to be sent. The marker is
+-- the column in which the table records that a row is published. A column is a candidate if its name suggests a state, if a
+-- check constraint relates it to the marker or lists its values, or if a partial index selects rows by it. Sampled rows can
+-- also reveal a candidate: a timestamp that is set in only some of the unmarked rows, or a short value that differs between
+-- marked and unmarked rows.
+--
+-- Columns in which the previous relay records its attempts are ignored, except for an attempt count, because that relay may
+-- give up on a row at some count.
 CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -2606,7 +2705,14 @@ COMMENT ON FUNCTION outbox_adoption_state_columns(outbox_adoptions, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- One transaction of outbox_adopt. It returns the next step.
+-- Runs one transaction of outbox_adopt, and returns the next step. outbox_adopt adopts an application's existing table,
+-- which means that a trigger forwards the table's inserts to an outbox.
+--
+-- The step "start" commits synchronously, which also flushes all earlier commits. The next step may read the slot of the
+-- relay that published the table before the adoption, and a slot shows only commits that have been flushed. The steps
+-- "drain" and "finish" mark forwarded rows as published, and so can wait for row
+-- locks. Their short lock_timeout makes them give up before PostgreSQL could abort an application's transaction to resolve
+-- a deadlock.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2674,8 +2780,8 @@ COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, times
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
 -- Creates write functions that are named after the adopted table, and grants the privileges that they and housekeeping
--- need. OutboxWriter and housekeeping can then use that table's name. Events take their ID from its sequence while that
--- exists.
+-- need. OutboxWriter and housekeeping can then use that table's name. If the table's ID column has a sequence, the events
+-- that these functions write take their ID from that sequence for as long as it exists.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2775,6 +2881,10 @@ COMMENT ON FUNCTION outbox_adoption_tables(regclass) IS 'Private: a table and it
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Tests the triggers that outbox_adopt is about to create on an application's table, by inserting a trial row and rolling
+-- it back. The candidates for that row come from outbox_adoption_trial_rows. Each candidate row is first inserted without
+-- the triggers. If
+-- that already fails, the row says nothing about the triggers, and the next candidate is tried.
 CREATE FUNCTION outbox_adoption_trial(INOUT adoption outbox_adoptions, with_history boolean, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2820,6 +2930,11 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, timestamp with time zone) IS
   'Private: inserts, forwards and marks one row, and rolls back. If marking fails, the adoption does not mark.';
 
+-- Returns statements that insert a trial row. An existing row is known to satisfy the table's constraints, so the first
+-- choice is to delete such a row and insert it again. However, even a delete that is rolled back overwrites the row's cmin,
+-- which is used to order the unsent rows. To keep that order, the function picks the last unsent row, and runs empty DELETE
+-- statements until its own command counter is above that row's cmin. The delete then leaves a higher cmin, so the row stays
+-- last. The function also returns an INSERT of an invented row, in case no existing row works.
 CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -2874,6 +2989,10 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
   'Private: ways to insert one row into a table, the most realistic first.';
 
+-- Runs the statements for one trial row, rolls them back, and returns the error, or NULL if they worked. The statements can
+-- be a DELETE followed by an INSERT of the same row. After each statement, this function clears the setting
+-- outbox.deleted_*, in which the adoption's trigger notes a deleted row. With that setting left in place, the trigger
+-- would take the trial's DELETE and INSERT for an update that moves a row to another partition.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -2983,6 +3102,9 @@ COMMENT ON FUNCTION outbox_adoption_waiting_index(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Reports the problems of each adopted table, which is an application's own table whose inserts a trigger forwards to an
+-- outbox. Findings about the order of rows are left out. That order matters only for the backlog, which is the rows that
+-- were waiting to be sent when outbox_adopt ran, and those rows have been sent.
 CREATE FUNCTION outbox_check_adoptions() RETURNS TABLE(source_table regclass, rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3042,8 +3164,15 @@ COMMENT ON FUNCTION outbox_check_adoptions() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. It
--- refuses if some inserts are not being forwarded, because the rows may then be unpublished.
+-- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. An
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox. The function refuses if some
+-- inserts are not being forwarded, because the rows may then be unpublished.
+--
+-- outbox_adoption_rows lists the forwarded rows, and, with a NULL fingerprint, the inserts that were skipped because they
+-- did not meet the adoption's condition for rows that are to be sent (the argument "waiting" of outbox_adopt). The function
+-- also deletes the entries of skipped inserts. If only those entries remained,
+-- outbox_adoption_fault would report that no recent insert has met the condition. The function also deletes the entries
+-- whose rows are gone, because TRUNCATE and dropping a partition do not fire the trigger that normally deletes them.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3118,7 +3247,7 @@ COMMENT ON FUNCTION outbox_column_type(regclass, text) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts the rows of an adopted table that have yet to be sent, and all of its rows.
+-- Counts the rows of an adopted table (see outbox_adopt) that have yet to be sent, and also counts all rows of that table.
 CREATE FUNCTION outbox_count_unsent(adoption outbox_adoptions, OUT unsent bigint, OUT total bigint)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3135,7 +3264,8 @@ COMMENT ON FUNCTION outbox_count_unsent(outbox_adoptions) IS 'Private: part of o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Describes an adoption's mapping for the operator: the mapped columns, the columns that are not sent, and what inserts
+-- Describes for the operator how the rows of an adopted table (see outbox_adopt) become events. The text lists the mapped
+-- columns, the columns that are not sent, and what inserts
 -- must satisfy.
 CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
@@ -3155,7 +3285,10 @@ COMMENT ON FUNCTION outbox_describe_adoption(outbox_adoptions) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Writes queued events to the outbox in batches of 250, and at most 20 batches per call.
+-- Moves events from outbox_adoption_queue, where they wait until outbox_adopt has finished, to the outbox. It writes at
+-- most 20 batches per call. A batch has only 250 events, because each event can be as large as 900 kB, and the whole batch
+-- must fit into one array.
+-- An event that is being sent again is skipped if it is still in the outbox, because its ID would violate the primary key.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3267,6 +3400,11 @@ $function$;
 COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
   'Undoes outbox_adopt in any state, and removes its triggers and functions. Queued events return to the previous relay if their rows still exist, and otherwise go to the outbox. For a table that the adoption did not write to, mark is a SET list for its forwarded rows, such as `state = ''sent''`.';
 
+-- Hands the events that an adoption has not yet forwarded back to the previous relay, which published the table before
+-- outbox_adopt ran. If those events are still in the previous relay's slot, the function only deletes them from the queue.
+-- Some rows of those events are already marked as published: the rows that the trigger has set aside in
+-- outbox_adoption_held, and the rows that a trigger from before schema version V13 has queued. The function removes that
+-- mark, so that the previous relay sends them.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3422,7 +3560,9 @@ $function$;
 COMMENT ON FUNCTION outbox_map_adoption(regclass, regclass, jsonb, jsonb, text[], text, text) IS
   'Private: the stored or new adoption of a table, with the arguments that describe its columns.';
 
--- Completes the given columns with those that have a usual name, and checks them. A JSON null means "no column".
+-- Maps each field of an event to a column of the table that outbox_adopt is adopting, and checks these columns. For a field
+-- that is not in "given", it looks for a column with one of the usual names. A JSON null in "given" means that the field
+-- has no column.
 CREATE FUNCTION outbox_map_columns(source_table regclass, given jsonb, constants jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3480,7 +3620,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
 
--- Checks the argument header_columns, and converts it to a JSON object with the column of each header. Each element is
+-- Checks the argument header_columns, and converts it to a JSON object that maps each header to its column. Each element of
+-- the argument is
 -- "column" or "column:header".
 CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
 LANGUAGE plpgsql STABLE
@@ -3567,6 +3708,10 @@ COMMENT ON FUNCTION outbox_adoption_condition(outbox_adoptions, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the reason why the marker of a table cannot safely be set, or NULL. The marker is the column in which an adopted
+-- table (see outbox_adopt) records that a row is published. A trigger sets it
+-- on every insert. The partition key can be an obstacle, because an update that moves a row to another partition inserts
+-- the row there. The trigger would then mark the row although it was not forwarded.
 CREATE FUNCTION outbox_marker_obstacle(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3607,7 +3752,8 @@ COMMENT ON FUNCTION outbox_marker_obstacle(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Combines the headers that an adopted row stores with the added ones, which take precedence. It drops the stored
+-- Combines the headers that are stored in a row of an adopted table (see outbox_adopt) with the headers that the adoption
+-- adds. The added headers take precedence. It drops the stored
 -- headers that the relay sets itself.
 CREATE FUNCTION outbox_merge_headers(stored text, added jsonb) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
@@ -3622,8 +3768,9 @@ COMMENT ON FUNCTION outbox_merge_headers(text, jsonb) IS 'Private: part of outbo
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Tries to lock a table against writers, and returns whether it has the lock. Writers queue behind a lock request, so
--- it gives up after max_pause. The first of its two locks blocks no writer, and ends an autovacuum.
+-- Tries to lock a table against writers, and returns whether it has the lock. Writers have to wait behind a pending lock
+-- request, so the function gives up after max_pause. It first takes a SHARE UPDATE EXCLUSIVE lock, which blocks no writer,
+-- and makes PostgreSQL cancel an autovacuum of the table.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql
@@ -3659,7 +3806,17 @@ COMMENT ON FUNCTION outbox_pause_writers(regclass, interval, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks the arguments of outbox_adopt, and changes nothing. A state of NULL means that forwarding has not begun.
+-- Checks the arguments of outbox_adopt, and changes nothing. outbox_adopt makes a trigger forward the inserts of an
+-- existing table to an outbox. If adoption.state is NULL, forwarding has not begun. This function also sets the state to
+-- NULL if the table's existing rows have to be examined again.
+--
+-- The function refuses the adoption if there is an open question, which is a doubt about the table that the caller has to
+-- resolve, usually with another argument. A later call that only changes the column mapping is not refused because of a
+-- question that was already open before that call. adoption.backlog says where the existing unsent events are: in the
+-- "table", in a "slot", or "none" if no existing row is to be sent. If the caller chose to send no existing rows, but no
+-- row is unsent anyway, the backlog is recorded as "table". Every row whose marker (the table's column for published rows)
+-- is not set is then known to be a row that the trigger has missed. With a slot, updates are not sent by default, because
+-- Debezium's outbox transform, EventRouter, ignores them too.
 CREATE FUNCTION outbox_plan_adoption(INOUT adoption outbox_adoptions, slot text, publication text, send_unpublished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3757,7 +3914,8 @@ $function$;
 COMMENT ON FUNCTION outbox_plan_adoption(outbox_adoptions, text, text, boolean) IS
   'Private: decides which rows are sent and how forwarded rows are tracked, or refuses with every open question.';
 
--- Fills in backlog, slot_name and publication_name. It refuses to guess if that could resend history or skip an event.
+-- Decides where the unsent events are, and records that in the adoption's fields backlog, slot_name and publication_name.
+-- It raises an error instead of guessing if a wrong guess could send already published events again, or skip an event.
 CREATE FUNCTION outbox_plan_backlog(INOUT adoption outbox_adoptions, send_unpublished boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -3817,7 +3975,8 @@ COMMENT ON FUNCTION outbox_plan_backlog(outbox_adoptions, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Queues the events that the previous relay has not published, and returns their number. If they come from a slot, it
+-- Queues the unpublished events of a table that outbox_adopt is adopting, and returns their number. These are the events
+-- that the previous relay, which published the table before the adoption, has left behind. If they come from a slot, it
 -- also lets the outbox take that slot over.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
@@ -3865,7 +4024,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own.
+-- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own. The
+-- caller has just decoded the whole slot, so this function also records that the slot can be read with that publication.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3899,7 +4059,11 @@ COMMENT ON FUNCTION outbox_take_slot(outbox_adoptions) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events.
+-- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events. The
+-- trigger of an adopted table (see outbox_adopt) stores a row in outbox_adoption_held if an insert does not fit the column
+-- mapping, or if an update has changed an event. Such an update stays there until the argument send_updates of outbox_adopt
+-- says whether updates are events. If an inserted row still exists, it is read from the adopted table instead of from the
+-- stored copy, because only the table reflects later changes of its columns.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3932,8 +4096,9 @@ COMMENT ON FUNCTION outbox_queue_held(outbox_adoptions) IS 'Private: part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Queues the rows that "source" selects, before all rows that the trigger queues. The trigger may have queued some of
--- the same rows.
+-- Adds the rows that the SQL fragment "source" selects to outbox_adoption_queue. While outbox_adopt runs, the trigger on
+-- the adopted table adds new inserts to the same queue. The rows from "source" are ordered before all of those. A row that
+-- the trigger has already queued is not queued a second time.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -3973,8 +4138,8 @@ COMMENT ON FUNCTION outbox_queue_rows(outbox_adoptions, text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Raises the error with which an adoption is refused. For outboxctl, it writes the arguments in the hint as
--- command-line options.
+-- Raises the error with which outbox_adopt refuses to adopt a table. If the caller is outboxctl, the SQL arguments that the
+-- hint suggests are rewritten as command-line options.
 CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4016,7 +4181,12 @@ COMMENT ON FUNCTION outbox_adoption_flags(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores the adoption, and generates its trigger function.
+-- Stores the settings of an adoption (see outbox_adopt), and generates the trigger that forwards the adopted table's
+-- inserts to the outbox. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE
+-- on the table. The trigger's argument names the outbox, so that a polling relay can find out which outbox to read. If the
+-- trigger outbox_forward_mark, which marks rows as published, has become unnecessary, it stays and does nothing. Dropping
+-- it would need a lock that also waits for the table's readers. The owner of a partitioned table may execute the trigger
+-- function, because creating a partition also creates the partition's triggers.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4068,8 +4238,9 @@ COMMENT ON FUNCTION outbox_save_adoption(outbox_adoptions) IS 'Private: part of 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of other tables, and then
--- confirms them. In another relay's slot, those rows can be undelivered events of a table that has yet to be adopted.
+-- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of tables other than its
+-- outboxes, and then confirms their LSNs to the slot. If the slot was taken over from another relay, the skipped rows can
+-- be undelivered events from that relay's table. outbox_adopt must first forward those events to an outbox.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4091,6 +4262,10 @@ COMMENT ON FUNCTION outbox_takeover_problem(text, text) IS 'Private: part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the ORDER BY list for the unsent rows of an adopted table (see outbox_adopt). After the table's own ordering
+-- columns, xmin orders the transactions, and cmin orders the statements within a transaction. xmin is ignored if the
+-- creation time has a fraction of a second. Rows that have the same creation time at that precision come from one
+-- transaction, and their xmin can differ merely because of savepoints.
 CREATE FUNCTION outbox_template_backlog_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4125,6 +4300,15 @@ COMMENT ON FUNCTION outbox_template_fingerprint(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the body of the trigger function that forwards the rows of an adopted table (see outbox_adopt) to the outbox. A
+-- row is "waiting" if the previous relay would send it. A forwarded row is either "marked", by setting the table's own
+-- column for published rows, or "listed" in outbox_adoption_rows. The trigger skips the rows that a logical replication
+-- subscription applies, because the publishing database has already forwarded them. If an update changes the event of a
+-- waiting row that an unfinished adoption has yet to mark, the changed event is sent too, because the previous relay would
+-- have sent the row with its new values.
+--
+-- If the payload column is not binary, the generated select list has a division that fails once the column's type becomes
+-- bytea. Without the division, that change would go unnoticed, because every type can be cast to text.
 CREATE FUNCTION outbox_template_forwarder(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4272,8 +4456,9 @@ COMMENT ON FUNCTION outbox_template_forwarder(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a select list that turns a row named "new" into an event. The list parses no JSON, so it cannot fail. The
--- relays send the member __outbox.id as the header id.
+-- Returns a select list that turns a row of an adopted table (see outbox_adopt) into an event. The row must have the alias
+-- "new". The list parses no JSON, so it cannot fail. Where the row's own ID has to be kept, the list adds it to the event's
+-- headers as __outbox.id. The relays send that value as the Kafka header "id".
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4308,7 +4493,7 @@ $function$;
 COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
--- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID becomes a version 8 UUID, which is
+-- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID is hashed to a version 8 UUID, which is
 -- the same each time the row is mapped.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE
@@ -4340,7 +4525,8 @@ COMMENT ON FUNCTION outbox_properties(text) IS 'Private: part of outbox_adopt.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns two SQL fragments for the column in which an adopted table records what is published: the condition for
+-- Returns two SQL fragments for the column in which an adopted table (see outbox_adopt) records that a row is published:
+-- the condition for
 -- unpublished rows, and the assignment that marks a row.
 CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
 LANGUAGE sql STABLE
@@ -4356,6 +4542,9 @@ COMMENT ON FUNCTION outbox_template_marker(outbox_adoptions) IS 'Private: part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the columns by which the unsent rows of an adopted table (see outbox_adopt) are sorted. A numeric ID that the
+-- application assigns, instead of a sequence, may be random. Such an ID is therefore used only if the table has no column
+-- with the creation time.
 CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4376,6 +4565,12 @@ COMMENT ON FUNCTION outbox_template_order(outbox_adoptions) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the SQL condition for the rows of an adopted table (see outbox_adopt) that still have to be forwarded. If the
+-- trigger was missing for a while (has_gap), an ID in the list of forwarded rows may have been reused for a new event, so
+-- the row is also compared with the fingerprint in that list. A fingerprint consists of three hashes: of the aggregate ID
+-- and event type, of the creation time, and of the payload. A migration can change the text of the creation time or of the
+-- payload, so a difference in one of these two is tolerated. If both differ, the row counts as a new event. With
+-- send_updates, a different payload alone makes it a new event.
 CREATE FUNCTION outbox_template_unsent(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4429,6 +4624,9 @@ COMMENT ON FUNCTION outbox_unadopted_tables(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Moves the bookmarks of a slot's outboxes. A bookmark is the stored point at which a repeated scan can start. Each shard
+-- has its own bookmark for fallback rows. The connectors of all shards share the other bookmarks, so only the connector
+-- that gets the advisory lock moves those.
 CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4457,7 +4655,10 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves a bookmark to the commit time of an outbox's oldest event that is in one of these states in outbox_held.
+-- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states. The
+-- bookmark is set 1 ms earlier, because to_timestamp rounds it. If there is no valid bookmark, the function only stores one
+-- at the beginning, and leaves the scan to the next call. Adding an event invalidates the bookmark, so a scan would be
+-- wasted while events are still being added.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4484,9 +4685,12 @@ COMMENT ON FUNCTION outbox_advance_held_bookmark(regclass, text, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves a shard's bookmark only as far as is proven safe, because delivery relies on it. A writer locks outbox_fallback
--- before it reads the LSN of its flag, and keeps the lock until its commit is visible. If nobody has that lock, every
--- flag below an LSN that was read beforehand is therefore visible to the next statement: that LSN is settled.
+-- Moves a shard's bookmark, which is the LSN at which the search for the shard's flags starts. A flag is a row of
+-- outbox_fallback that marks an outbox row as a fallback row. A flag below the bookmark would be missed, so the bookmark
+-- moves only up to a settled LSN, below which no further flag can appear. A writer locks outbox_fallback before it reads
+-- the LSN for its flag, and keeps the lock until its commit is visible. This function reads the end of the WAL, and then
+-- checks for that lock. If nobody has the lock, every flag below that LSN is visible to the next statement, so the LSN is
+-- settled.
 CREATE FUNCTION outbox_advance_flag_bookmark(outbox regclass, shards integer, shard integer) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -4531,10 +4735,14 @@ COMMENT ON FUNCTION outbox_advance_flag_bookmark(regclass, integer, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Moves the bookmark only as far as a settled position, below which no further row can appear. A row can commit after
--- one with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
--- commit is visible. So one call notes the last position and the transactions that have the lock, and that position is
--- settled for the first later call that finds none of them.
+-- Moves the bookmark of a polled outbox, which is the position at which the search for unpublished rows starts. The
+-- bookmark moves only up to a settled position, below which no further row can appear. A row can commit after another row
+-- with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
+-- commit is visible. One call therefore notes the last position and the transactions that have the lock. As soon as a later
+-- call finds that none of these transactions has the lock, the noted position is settled. The function does nothing while a
+-- prepared transaction exists, because preparing a transaction changes the holder of its locks. When the bookmark has
+-- expired for the relay that maintains it (see outbox_bookmark), the scan starts from the beginning. It then also finds an
+-- earlier row that someone has marked as unpublished again.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -4589,8 +4797,10 @@ COMMENT ON FUNCTION outbox_advance_waiting_bookmark(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reads a bookmark, unless it has expired or its basis has changed. A bookmark expires first for the relay that
--- maintains it, so that readers never have to scan from the beginning.
+-- Reads a bookmark, which is the stored point at which a repeated scan can start. Returns NULL if the bookmark has expired
+-- or its basis has changed. The basis is a value that changes whenever rows may have been added before the bookmark. A
+-- bookmark expires after 10 minutes for the relay that maintains it (to_maintain), but after 15 minutes for other readers.
+-- The relay therefore renews it before those readers would have to scan from the beginning.
 CREATE FUNCTION outbox_bookmark(of_subject text, of_scope text, current_basis text, to_maintain boolean) RETURNS numeric
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4613,7 +4823,9 @@ COMMENT ON FUNCTION outbox_bookmark(text, text, text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Call it in the statement that reads the flags, so that both have one snapshot.
+-- Returns the LSN at which a search for a shard's flags can start. A flag is a row of outbox_fallback that marks an outbox
+-- row as a fallback row. Call this function in the statement that reads the flags, so that the LSN and the flags are read
+-- with the same snapshot.
 CREATE FUNCTION outbox_first_flag(outbox regclass, shards integer, shard integer) RETURNS pg_lsn
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4680,8 +4892,10 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox. Restarting the sequence
--- replaces its file. A restore adds rows with low positions, and voids the flags of some shard.
+-- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox, which is the position at
+-- which the search for unpublished rows starts. The value includes the file node of the position sequence, because
+-- restarting the sequence replaces its file. It also includes outbox_flag_basis for all shards, which detects restored
+-- events: restoring events adds rows with low positions, and also changes that function's result for some shard.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4694,8 +4908,12 @@ COMMENT ON FUNCTION outbox_waiting_basis(regclass) IS 'Private: the basis of the
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value that changes whenever flags may have been added before a shard's bookmark. Only recovery adds flags
--- with old LSNs, and it calls outbox_void_flag_bookmarks in the same transaction.
+-- Returns a value that changes whenever flags may have been added before a shard's bookmark. A flag is a row of
+-- outbox_fallback that marks a fallback row, and the bookmark is the LSN at which the search for flags starts. Only the
+-- recovery of events after a slot problem adds flags with old LSNs. In the same transaction, the recovery calls
+-- outbox_void_flag_bookmarks, which changes this
+-- value. Such a call is ignored only if it was for a different shard with the same shard count, because that shard's flags
+-- cannot belong to this shard.
 CREATE FUNCTION outbox_flag_basis(outbox regclass, shards integer, shard integer) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
@@ -4716,8 +4934,11 @@ COMMENT ON FUNCTION outbox_flag_basis(regclass, integer, integer) IS 'Private: t
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns a value that changes whenever an event is held, or whenever one is spilled, because each takes a new place. A
--- change of state does not affect it, because the event keeps its time and its kind.
+-- Returns a value that invalidates the bookmarks (the stored starting points of scans) in outbox_held when it changes. It
+-- changes whenever an event is held or, with is_spilled, whenever an event is spilled, because each such event takes a new
+-- number for the column "place", which orders the events. The value is computed from the last numbers that were taken. A
+-- change of an event's state does not affect the value, because the event keeps its commit time and remains either held or
+-- spilled.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -4745,8 +4966,9 @@ COMMENT ON FUNCTION outbox_needs_bookmarks(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Stores a bookmark. Unless it renews the bookmark, it writes only a change, because a long snapshot would keep every
--- version of the row.
+-- Stores a bookmark, which is the point at which a repeated scan can start. If "renews" is true, the bookmark's lifetime
+-- starts again. If it is false, an unchanged bookmark is not written, because a long-lived snapshot would keep VACUUM from
+-- removing the old versions of the row.
 CREATE FUNCTION outbox_set_bookmark(of_subject text, of_scope text, current_basis text, new_start numeric, renews boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4784,8 +5006,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Waits for the open writers of tables that join a publication, by locking those tables, on the server versions that
--- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a
--- transaction has written to the table. The locks last until the commit that adds the tables.
+-- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction
+-- that has written to the table is still open. The locks last until the commit that adds the tables. If one table cannot be
+-- locked, the function releases the locks on the other tables, and tries again.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -4825,6 +5048,11 @@ COMMENT ON FUNCTION outbox_await_writers(regclass[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Writes a heartbeat, and records what the calling connector supports, which the connector declares in two settings.
+-- outbox.healthy_age is set only by a connector that deletes safety copies. outbox.parks is true if the connector releases
+-- held events, and false if it sends only spilled events. The column outbox_spills.is_served records whether the connector
+-- sends spilled events, which is a precondition for spilling. Only a call from a relay may set that column to false. An
+-- operator's manual call has neither setting, and must not end spilling while the connector is down.
 CREATE FUNCTION outbox_beat(slot text DEFAULT 'outbox', acknowledged timestamptz DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -4877,8 +5105,9 @@ COMMENT ON FUNCTION outbox_beat(text, timestamp with time zone) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Kinds of rows: the connector key of a problem that prevents streaming; "outbox" and "heartbeat" for the tables in
--- the publication; "warning" and "gap" for the connector's log.
+-- Checks a slot and a publication for the connector, and returns one row for each result. For a problem that prevents
+-- streaming, "kind" is the connector setting at fault, such as slot.name. The kinds "outbox" and "heartbeat" name the
+-- tables that are in the publication. The kinds "warning" and "gap" are messages for the connector's log.
 CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5001,6 +5230,10 @@ COMMENT ON FUNCTION outbox_cdc_delivered(regclass, pg_lsn[], bigint[], uuid[]) I
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the oldest fallback rows that the connector of a slot has to publish. They are found by their flags. A flag is a
+-- row of outbox_fallback that marks an outbox row as a fallback row. The connector calls this function each time before it
+-- passes new changes on, and there is almost never a flag. The function therefore returns early if outbox_fallback has no
+-- rows and is small on disk.
 CREATE FUNCTION outbox_cdc_fallback(slot text, publication text, max_rows integer)
 RETURNS TABLE (schema_name name, table_name name, flag_lsn pg_lsn, row_position bigint, row_id uuid)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
@@ -5053,8 +5286,8 @@ COMMENT ON FUNCTION outbox_next_flags(regclass, integer, integer, integer) IS 'P
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Decides which logical decoding messages are meant for a slot. Every slot receives every message, and any role can
--- write one.
+-- Decides which logical decoding messages are meant for a slot. The connector needs this check because every slot receives
+-- every message, and any role can write a message.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5074,8 +5307,10 @@ COMMENT ON FUNCTION outbox_cdc_messages_until(text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Compares both the LSN and the commit time of an offset with the slot's retirement. After a move to another server,
--- the LSN alone could belong to either WAL.
+-- Returns whether a connector's offset is from before the slot was retired, as recorded in outbox_retirements. A retired
+-- slot has been given up, and its undelivered events have been saved in database tables. The function compares the commit
+-- time as well as
+-- the LSN, because after a move to another server the LSN could belong to the WAL of either server.
 CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5088,6 +5323,10 @@ COMMENT ON FUNCTION outbox_cdc_precedes_retirement(text, pg_lsn, timestamptz) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Writes a probe into an outbox. It refuses if the table has triggers or rules for INSERT or DELETE, because they would run
+-- for the probe and could pass it on as an event. The probe's column "position" is 0 instead of the next value of the
+-- outbox's sequence. The connector sends a probe when that sequence has advanced, so a probe that advanced it would cause
+-- another probe.
 CREATE FUNCTION outbox_cdc_probe(slot text, outbox regclass, OUT probe uuid, OUT refusal text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5137,6 +5376,8 @@ COMMENT ON FUNCTION outbox_cdc_probe(text, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records that a probe did not arrive through the slot. If this fault has already been reported and still lasts, the text
+-- of the possible gap is not replaced, because the first report names the earlier start of the gap.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5161,6 +5402,11 @@ COMMENT ON FUNCTION outbox_cdc_probe_lost(text, regclass, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Registers the connector of a slot. A flag is a row of outbox_fallback that marks a fallback row and holds its LSN. Flags
+-- from a restored dump or an upgraded cluster have LSNs of another WAL, so they are renumbered to come before everything in
+-- this server's WAL, in their existing order. If outbox_fallback is large, an entry in outbox_bookmarks records that this
+-- was done, so that the table is not scanned at every start. Registration also takes a lock before it records the outbox's
+-- kind of relay, because a polling relay may be registering at the same time.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -5266,6 +5512,10 @@ COMMENT ON FUNCTION outbox_cdc_undecodable(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the outboxes to which the connector of a slot may write a probe. For each outbox, due_lsn is the LSN after which
+-- the connector has to read a row of that outbox. It is the highest of the LSNs that are stored in outbox_marks and
+-- outbox_reads. Stored LSNs that lie beyond the current end of the WAL are ignored, because they come from the WAL of
+-- another server or timeline.
 CREATE FUNCTION outbox_cdc_watch(slot text)
 RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
 LANGUAGE sql SECURITY DEFINER
@@ -5288,7 +5538,10 @@ COMMENT ON FUNCTION outbox_cdc_watch(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns what the operator has to do next. The checks are in the order of the resharding procedure.
+-- Returns what the operator has to do next before the number of shards can be changed, or NULL. The checks are in the order
+-- of the resharding procedure. One check waits for REPEATABLE READ and SERIALIZABLE transactions that are older than the
+-- new publications. Such a transaction cannot see these publications, so it would keep its events in the table as fallback
+-- rows.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text
 LANGUAGE sql
@@ -5332,9 +5585,15 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Changes the number of shards without a lock. The new connectors continue where the old ones have stopped, so no
--- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all that lies before
--- the new ones. The order holds, because the old connectors have stopped before a new one starts. See
+-- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all the WAL before the
+-- start of the new slots. Events stay in order, because the old connectors have stopped before any new connector starts.
+-- See
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
+--
+-- The new slots are advanced to the LSN that all old slots have confirmed. Events that a faster old shard has delivered
+-- beyond that LSN are delivered again. The housekeeping function outbox_mark_published, which sets published_at, keeps its
+-- progress in outbox_marks. That progress stays valid, because an old shard has published each row before that LSN, and a
+-- new shard publishes each later row.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'
@@ -5381,9 +5640,11 @@ COMMENT ON FUNCTION outbox_change_shards(integer, integer, regclass, name, name)
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the server's system identifier and timeline. Aurora does not support pg_walfile_name. From a promotion until
--- the next checkpoint, only the recovery record has the new timeline. That checkpoint clears the record, so the record
--- is read first.
+-- Returns the server's system identifier and timeline. The timeline could be taken from the result of pg_walfile_name, but
+-- Aurora does not support that function, so it is read from the control file. From a promotion until the next checkpoint,
+-- only pg_control_recovery() shows the new timeline. That checkpoint clears the value there, and pg_control_checkpoint()
+-- shows it instead. pg_control_recovery() is therefore read first, so that a checkpoint between the two reads cannot hide
+-- the new timeline.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -5400,6 +5661,8 @@ COMMENT ON FUNCTION outbox_cluster() IS 'Part of outbox_drop_partitions.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Marks outbox rows as fallback rows, by inserting a flag for each into outbox_fallback. It locks that table before it
+-- reads the LSN, because outbox_advance_flag_bookmark relies on the lock to detect flags that are not committed yet.
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void
@@ -5531,8 +5794,9 @@ COMMENT ON FUNCTION outbox_publication_entry(regclass, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks the slot and the publication of each shard. The conditions are those under which outbox_write deletes its row.
--- For speed, that function tests them without building a message. RelayObstacleIT checks that the two agree.
+-- Checks the slot and the publication of each shard. outbox_write tests the same conditions to decide whether it may delete
+-- its row, or must keep it as a fallback row. For speed, outbox_write does not call this function, which builds a message.
+-- RelayObstacleIT checks that the two functions agree.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text
@@ -5594,8 +5858,8 @@ COMMENT ON FUNCTION outbox_shard_obstacle(regclass, text, text, text) IS 'Part o
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks whether a slot would deliver a row that is inserted now. It gives the same answer on every server version, which
--- keeps generated functions safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted now. The same code works on every server version, so the
+-- generated write functions that use this check remain safe after pg_upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -5608,7 +5872,8 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- Has the conditions of outbox_slot_check, which the write functions also evaluate whenever their cached result has expired.
+-- Evaluates the conditions of outbox_slot_check. The write functions cache the result of this check, and call this function
+-- again whenever the cached result has expired.
 --
 -- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
 -- Every caller fixes its search_path, and only the owner may call it.
@@ -5655,10 +5920,10 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
   'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
 
--- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. A publication
--- that also has the whole schema does not filter, and neither does one that shows partitions under their own names. The
--- function uses PL/pgSQL, which resolves only the statements that it runs, because PostgreSQL 14 lacks these catalog
--- entries.
+-- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. PostgreSQL ignores
+-- the filter if the publication also includes the table's whole schema, or if it publishes partitions under their own
+-- names. PostgreSQL 14 lacks the catalog entries for row filters and schemas that the query reads. The function is
+-- therefore written in PL/pgSQL, which resolves names only when it runs a statement.
 CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -5683,7 +5948,9 @@ COMMENT ON FUNCTION outbox_filter_obstacle(regclass, text, text) IS 'Part of out
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Reads the slot before the relay's record, because the relay writes them in the opposite order.
+-- Detects that a slot has moved beyond outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. The relay
+-- updates relay_lsn first, and then confirms the LSN to the slot. This function reads the two in the opposite order, so
+-- that it cannot mistake a concurrent confirmation for skipped WAL.
 CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -5703,8 +5970,10 @@ COMMENT ON FUNCTION outbox_slot_skip(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Without logical replication, Aurora raises an error in pg_current_wal_insert_lsn(). No logical slot exists then,
--- and changing wal_level takes a restart, so the last checkpoint lies after all older slots and before all later ones.
+-- Returns the current end of the WAL. If wal_level is not logical, it returns the LSN of the last checkpoint instead,
+-- because pg_current_wal_insert_lsn() then raises an error on Aurora. That LSN is good enough: no logical slot exists at
+-- such a wal_level, and changing wal_level takes a restart. The last checkpoint therefore lies after all slots that existed
+-- earlier, and before all slots that are created later.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -5722,6 +5991,10 @@ COMMENT ON FUNCTION outbox_wal_end() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Stores safety copies of events that have been decoded from a slot, and returns their number. An event is not copied if
+-- its row is still in the outbox, as a retained row is, or if its writer has already stored a
+-- safety copy. The LSN of a writer's copy lies between the event and its commit, so only that range of outbox_copies is
+-- searched.
 CREATE FUNCTION outbox_cdc_copy(
   slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
 RETURNS bigint
@@ -5787,6 +6060,10 @@ COMMENT ON FUNCTION outbox_cdc_secured(text, pg_lsn, timestamp with time zone, b
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Deletes the safety copies below the slot's restart_lsn. Their events are delivered, because a transaction that wrote
+-- before restart_lsn has committed before confirmed_flush_lsn. The slot's position is read before outbox_slots.relay_lsn,
+-- the highest LSN that the relay has confirmed. With that order of the reads, a slot that has been recreated is always
+-- found to be ahead of relay_lsn, and in that case nothing is deleted.
 CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -5845,7 +6122,9 @@ COMMENT ON FUNCTION outbox_copies_since(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
+-- Returns the time from which writers store safety copies, unless Kafka acknowledges further records. PostgreSQL resolves
+-- the names in a RETURN body when the function is created. The function therefore needs no SET clause for search_path, and
+-- without such a clause PostgreSQL can inline it.
 CREATE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
 LANGUAGE sql STABLE
 RETURN CASE WHEN state.healthy_age IS NOT NULL THEN least(
@@ -5872,9 +6151,10 @@ COMMENT ON FUNCTION outbox_end_copying(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards the stored times that lie in the future, which would otherwise look like progress once the clock has reached
--- them. With acknowledged_at at -infinity, writers copy every event, and outbox_beat distrusts the connector, which can
--- still report times of the former clock.
+-- Discards a slot's stored times that lie in the future because the server's clock was set back. If they were kept, they
+-- would look like progress of the relay once the clock reached them. The function sets acknowledged_at to -infinity, which
+-- has two effects. Writers store a safety copy of every event. And outbox_beat ignores the acknowledgment times that the
+-- connector reports, because those times can still date from before the clock was set back.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -5903,8 +6183,10 @@ COMMENT ON FUNCTION outbox_has_copies(text) IS 'Private: whether an outbox of a 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Compares a slot's stored times with the clock. It allows forced_at one more second, because outboxctl spill sets it
--- that far ahead. Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
+-- Returns whether any of a slot's stored times lies in the future. forced_at, the time from which outboxctl spill makes
+-- writers store safety copies, may lie one second in the future, because that command sets it so far ahead. PostgreSQL
+-- resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause for
+-- search_path, and without such a clause PostgreSQL can inline it.
 CREATE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
 LANGUAGE sql VOLATILE
 RETURN coalesce(
@@ -5961,8 +6243,9 @@ $function$;
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
 
--- Has the first condition of outbox_needs_copies, which the write functions evaluate in their check of the slot. It looks a
--- second ahead, because a writer keeps the answer for that long. Like outbox_slot_state, it is written to be inlined.
+-- Returns whether the stored times of a slot call for safety copies. This is the first condition of outbox_needs_copies,
+-- and the write functions also evaluate it when they check the slot. It looks one second ahead, because a writer caches the
+-- answer for that long. Like outbox_slot_state, it has no SET clause, so that PostgreSQL can inline it.
 CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $function$
@@ -5990,6 +6273,12 @@ COMMENT ON FUNCTION outbox_next_copies(regclass, integer, integer, pg_lsn, pg_ls
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Stores the time up to which Kafka has acknowledged every record. Writers store safety copies when that time is too old.
+-- Before the first acknowledgment, they measure the age from enabled_at instead, which is the time at which the rule for
+-- copying last changed. If the first acknowledged time is older
+-- than enabled_at, writers begin to copy only at this call, so enabled_at is set to the current time.
+--
+-- acknowledged_at never moves back, because a restarted task first reports the old heartbeats that its slot sends again.
 CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -6028,8 +6317,10 @@ COMMENT ON FUNCTION outbox_note_acknowledged(text, interval, timestamp with time
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A transaction that is open when the rule for copying changes can have events without copies. outbox_beat therefore
--- postpones enabled_at until these have ended. A crash ends them too, so the list needs no logged table.
+-- Records that the rule for when writers store safety copies has changed, and lists the transactions that are open. Such a
+-- transaction can have written events without copies. outbox_beat therefore keeps moving enabled_at, the time from which
+-- the new rule counts, forward until the listed transactions have ended. The list is kept in the unlogged table
+-- outbox_bookmarks. A crash empties that table, but it also ends the transactions.
 CREATE FUNCTION outbox_note_new_rule(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6043,6 +6334,9 @@ COMMENT ON FUNCTION outbox_note_new_rule(text) IS 'Private: records that the rul
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns the IDs of the other open transactions of this database that have written something. If the role may not read
+-- pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also includes the transactions of
+-- other databases. Listing too many is safe, because a caller then only waits longer for the listed transactions to end.
 CREATE FUNCTION outbox_open_transactions() RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -6211,6 +6505,10 @@ COMMENT ON FUNCTION outbox_template_copy_setting(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Adds a slot to outbox_copying, unless it is already there. The column read_from is the LSN since which the slot has
+-- skipped nothing, and normally starts at 0/0. If safety copies exist before the slot is added, they were made for another
+-- slot, and this slot cannot be assumed to deliver their events. read_from is then NULL, which means that the LSN is not
+-- known yet.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -6273,6 +6571,10 @@ COMMENT ON FUNCTION outbox_cdc_held_aggregates(text, bigint, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Returns those of the given aggregate hashes that have held events. The query is written so that the planner must use the
+-- index outbox_held_aggregate, which is the only index that provides
+-- the order of the ORDER BY. With plain equality conditions, the planner would scan the primary key instead if the
+-- statistics show one large aggregate.
 CREATE FUNCTION outbox_cdc_held_among(slot text, hashes bigint[]) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6292,6 +6594,12 @@ COMMENT ON FUNCTION outbox_cdc_held_among(text, bigint[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Starts a session, which is one run of the relay that holds events for this slot, identified by a UUID. The function also
+-- prunes outbox_held_discards, which remembers discarded events in case the relay receives them again. The slot cannot send
+-- a change before its restart_lsn again, but a spill may have stored that change in outbox_held, so the entries for such
+-- changes are deleted only if the slot has no spilled events. The slot is read before outbox_held, because a spill commits
+-- its rows before it advances the
+-- slot.
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6410,6 +6718,17 @@ COMMENT ON FUNCTION outbox_cdc_held_page(text, bigint, integer, bigint) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Stores events in outbox_held, where the column "place" gives their order. After a restart of the relay, the slot sends
+-- events again that are already stored, and also earlier events that were still on their way to Kafka. To restore the order
+-- of the slot, an event that is already stored is moved to a new place at the end.
+--
+-- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
+-- only while no event is on its way to Kafka, and does not receive it again. A stored fallback row, and the events of its
+-- aggregate before it, therefore keep their places. An operator can discard an event after the relay has checked
+-- outbox_held_discards for it. If the relay sets unless_discarded, such an event is not stored. Relays before 0.8.0 never
+-- check for discards, and must be able to park the event again, so they do not set that field. Discarding a fallback row
+-- deletes its flag, which is its row in outbox_fallback. A fallback row that has a flag despite a discard has been replayed
+-- since, so it is stored.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6538,6 +6857,10 @@ COMMENT ON FUNCTION outbox_cdc_standby_behind(text, pg_lsn) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Replaces columns of a parked event with the given values. A corrected event keeps its place in the order of outbox_held,
+-- so the later events of its aggregate stay behind it. The
+-- slot can send the original event again, so the original is recorded in outbox_held_discards to keep it from being
+-- published.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -6592,6 +6915,12 @@ COMMENT ON FUNCTION outbox_correct(uuid, jsonb, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Corrects a batch of undelivered events, and releases them to be sent. A corrected event keeps its place in the order of
+-- outbox_held. It also keeps its aggregate_hash, so it stays in order with the events of its original aggregate. The slot
+-- can send the original
+-- event again, so the original is recorded in outbox_held_discards to keep it from being published. The conditions of the
+-- first UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on
+-- event_id, whatever the statistics say.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -6633,9 +6962,11 @@ COMMENT ON FUNCTION outbox_correct_pending(regclass, uuid[], bigint[], boolean, 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes what would publish a discarded fallback row, or the original of a corrected one: the row's flag, and the slot's
--- copy of the row, which a restart can have queued behind it. The caller has locked outbox_held_slots, so that no relay
--- stores another copy meanwhile.
+-- Keeps a fallback row that an operator has discarded, or the original of a corrected fallback row, from being published.
+-- It deletes the row's flag, which is the entry in outbox_fallback that tells the relay to publish the row. It also deletes
+-- the copy of the same event that came through the slot: after a restart, the relay can have queued that copy behind the
+-- fallback row in outbox_held. Such a copy is kept if an operator has corrected the copy itself. The caller has locked
+-- outbox_held_slots, so that no relay stores another copy meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -6748,6 +7079,13 @@ COMMENT ON FUNCTION outbox_held_problem(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Lists the events of an outbox that are held, or that the polling relay has yet to send. A held event is identified by its
+-- ID together with its LSN. The column outbox_held.place, which orders the held events, cannot identify an event, because
+-- it changes when the slot sends the event again.
+--
+-- Unpublished rows are listed only if they are parked or the outbox is polled, because under CDC an unpublished row may
+-- already have been sent. If outbox_correct has changed a parked row's aggregate type, the stored reason refers to the old
+-- type, so the reason is shown as "corrected".
 CREATE FUNCTION outbox_pending_events(outbox regclass)
 RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
@@ -6785,7 +7123,13 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
--- so that the relay omits the event if the slot redelivers it.
+-- so that the relay omits the event if the slot redelivers it. If event_ids is NULL, a release applies to all parked
+-- events, but not to the events that wait for a missing or denied topic. Those have to be named by their IDs.
+--
+-- It first increments the counter outbox_held_slots.operator_changes, which makes the relay read all its held events again.
+-- That update comes first so
+-- that the tables are locked in the same order as in outbox_cdc_hold. The safety copies of the resolved events are deleted,
+-- because recovery would restore a discarded event, or the original of a corrected event, from its copy.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6826,8 +7170,10 @@ COMMENT ON FUNCTION outbox_resolve_held(regclass, uuid[], boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Finishes a batch of corrected or discarded events by deleting their safety copies. After the last batch, it also
--- makes the CDC relay read its held events again, and releases the changed events that the polling relay has parked.
+-- Finishes a batch of corrected or discarded events by deleting their safety copies, from which recovery would otherwise
+-- restore the discarded or uncorrected events. After the last batch, it also makes the CDC relay read its held events
+-- again, and releases the changed events that the polling relay has parked. These two steps take locks that block the
+-- relays, which is why they are left to the last batch.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -6857,8 +7203,9 @@ COMMENT ON FUNCTION outbox_resume_repaired(regclass, uuid[], boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the position above which the slot has seen every row of the outbox. It is NULL if no baseline is recorded, or
--- if the recorded one belongs to another server, slot, publication or number of shards.
+-- Returns the outbox's baseline: the value of the column "position" above which every row was written after the slot
+-- existed, so that the slot has seen it. The result is NULL if no baseline is recorded, or if the recorded baseline belongs
+-- to another server, slot, publication or number of shards.
 CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -6876,7 +7223,11 @@ COMMENT ON FUNCTION outbox_baseline(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Deletes old published rows, except those that wait for a replay. It also accepts an adopted table.
+-- Deletes old published rows, except those that a running replay has yet to publish again. It also accepts an adopted
+-- table, which is an
+-- application's own table whose inserts a trigger forwards to an outbox. The function checks that the cutoff is in the
+-- past, instead of checking that "keep" is positive: '1 month -29 days' is positive, but can give a cutoff in the future.
+-- The DELETE repeats its conditions, because two partitions can each have a row with the same id.
 CREATE FUNCTION outbox_cleanup(
   keep interval, batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox'
 ) RETURNS integer
@@ -6924,7 +7275,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
--- has no slot. That shard's next slot may be behind, so its rows would not be published.
+-- has no slot. If a shard has no slot, the LSN of the remaining shards would be misleading: the missing shard may be behind
+-- them, so
+-- its rows up to that LSN may not have been published.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6939,9 +7292,11 @@ COMMENT ON FUNCTION outbox_confirmed(name, integer) IS 'Part of outbox_mark_publ
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards the baseline if there are fallback rows above it and no relay has registered, or if a partition was attached
--- with rows above it. Debezium's PostgresConnector does not publish fallback rows, and nothing else shows that its slot
--- was recreated.
+-- Discards an outbox's baseline, the position above which the slot is assumed to have seen every row, if that assumption no
+-- longer holds. This happens in two cases. In the first, there are fallback rows above the baseline and no relay has
+-- registered, which is the case if Debezium's PostgresConnector reads the slot. That connector does not publish fallback
+-- rows, and these rows are the only sign that its slot was recreated. In the second case, a table that already had rows
+-- above the baseline was attached as a partition. No slot has seen those rows.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -6974,8 +7329,9 @@ COMMENT ON FUNCTION outbox_discard_stale_marks(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Takes the greater of the sequence's last value and the highest unpublished position. Rows that were loaded with their
--- own positions can lie above the sequence.
+-- Returns a value of the outbox's column "position" that no unpublished row exceeds. This is the greater of the last value
+-- of the column's sequence and the highest unpublished position. The sequence alone is not enough, because rows that were
+-- loaded with explicit positions can lie above it.
 CREATE FUNCTION outbox_highest_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -7039,6 +7395,10 @@ $function$;
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
   'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
 
+-- Returns whether marking has to wait, because the relay has not yet read a row or a probe of this outbox that is newer
+-- than the rows to be marked. It returns false on a standby, so that outbox_mark_published goes on to its first write. That
+-- write fails with the error for
+-- a read-only transaction, by which schedulers recognize a standby.
 CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -7057,10 +7417,17 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Marks the rows that the previous call recorded, records the next batch, and returns how many it marked. It needs two
--- phases, because no row says when it was committed. First it records the visible rows and then the end of the WAL,
--- which all their commits precede. It marks them once the slot has confirmed that LSN. See
+-- Marks rows as published, and returns their number. It marks the rows that the previous call recorded, and records the
+-- next batch. It
+-- needs two
+-- phases, because no row says when it was committed. One call records the visible rows, and then reads the end of the WAL,
+-- so the commits of all these rows lie before that LSN. A later call marks the rows once the slot has confirmed that LSN.
+-- See
 -- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+--
+-- A recorded LSN beyond the current end of the WAL comes from another server or timeline, and is ignored. Held events must
+-- not be marked. outbox_held is read only after the slot's position, because the relay stores a held event there before it
+-- lets the slot advance past the event.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql
@@ -7146,8 +7513,11 @@ COMMENT ON FUNCTION outbox_mark_rows(integer, regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records a new baseline for an outbox, and discards the rows that were recorded for marking. The position is read
--- after the caller has seen the slot, so a row with a higher position is committed after the slot was created.
+-- Records a new baseline for an outbox, which is the position above which the slot has seen every row. It also clears the
+-- list of rows that outbox_mark_published was about to mark. The position is read
+-- after the caller has seen the slot, so a row with a higher position is committed after the slot was created. If the
+-- publication has been dropped since the caller checked it, the function records no baseline, and deletes the earlier
+-- baseline.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -7169,6 +7539,14 @@ COMMENT ON FUNCTION outbox_start_marks(regclass, name, name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Gives the installation's tables to the owner of its functions, and guards against an outdated script. The script
+-- admin/1_roles.sql of the first release would change the owner of only some tables, so it must not succeed on
+-- this schema. That script grants privileges on every routine named outbox_emit as if it were a function. To make the
+-- script fail, this function creates an empty procedure with that name, unless the outbox already belongs to the shared
+-- role outbox_owner.
+--
+-- The procedure's body has the text "-- Made by outbox_create" in its second line. With that text, outbox_regenerate
+-- accepts the procedure as ours. In the first line, the text would mark the procedure as a write function.
 CREATE FUNCTION outbox_align_owners() RETURNS regrole
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7225,7 +7603,8 @@ COMMENT ON FUNCTION outbox_align_owners() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Grants SELECT on a new table explicitly. Default privileges cannot do this, because a table is created by an
+-- Grants SELECT on a new table to the roles that back up the installation. Default privileges cannot do this, because a
+-- table is created by an
 -- administrator and only then given to its owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -7248,8 +7627,9 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- Finds the roles that can read three objects, which stand for all others: outbox, outbox_copies and outbox_separator.
--- outbox_copies has the payloads of every outbox, and only a dump reads the sequence outbox_separator.
+-- Finds the roles that back up the installation. A role counts if it can read outbox, outbox_copies and outbox_separator.
+-- These three objects are enough to decide: a role that can read outbox_copies already sees the payloads of every outbox,
+-- and only a dump has a reason to read the sequence outbox_separator.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7267,8 +7647,9 @@ COMMENT ON FUNCTION outbox_dump_roles() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Alters all outboxes in one attempt, so that a failure releases the locks of all of them. Outboxes of other owners are
--- altered by their next outbox_regenerate.
+-- Calls the function alter_one for each outbox, and retries for up to a minute if an outbox is locked. Each attempt covers
+-- all outboxes, so that a failed attempt releases the locks on all of them. Outboxes of other owners are skipped. They are
+-- altered when outbox_regenerate is next called for them.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7304,7 +7685,9 @@ COMMENT ON FUNCTION outbox_alter_each(regprocedure) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Covers the objects of one outbox, and those that all outboxes share.
+-- Lists who has privileges on the objects of one outbox, and on the objects that all outboxes share. It omits the grants
+-- that are expected: those on outbox_check_event, which the table's constraint calls for every role that changes a row, and
+-- those that let the owner of a partitioned table use the trigger function from outbox_adopt.
 CREATE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7339,7 +7722,8 @@ COMMENT ON FUNCTION outbox_grants(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- Lists the objects that the outbox migrations have created. scripts/migration generates the list. The list is kept in a
+-- function instead of a table, because tests truncate tables and a dump can omit their rows.
 -- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
@@ -7713,7 +8097,8 @@ COMMENT ON FUNCTION outbox_installed_objects() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+-- Returns the schema's version number, which scripts/migration sets in the body. Roles that may not call this function read
+-- the number from its source text in pg_proc, so the SELECT line must keep its form.
 CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -7738,9 +8123,12 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
--- an exclusive lock, for which a standby cancels queries such as those of pg_dump. An explicit setting stays.
+-- an exclusive lock, and to replay that lock, a standby cancels queries such as those of pg_dump. If a table already has
+-- the option vacuum_truncate, its value is kept. A TOAST table inherits the autovacuum settings of its table only while it
+-- has no options of its own, so the function also copies those settings when it gives the TOAST table its first option.
 --
--- The lock that this function takes blocks neither readers nor writers. Its timeout lets an autovacuum yield.
+-- The lock that this function takes blocks neither readers nor writers. The lock_timeout is long enough for PostgreSQL to
+-- cancel an autovacuum that is in the way.
 CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -7793,8 +8181,10 @@ COMMENT ON FUNCTION outbox_need_owned(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Released tools read this literal. Everything else uses outbox_installed_objects, because a name does not prove that
--- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects extend the installed list.
+-- Returns the names of the installed objects. The function exists because the tools of earlier releases read the array
+-- literal in its body. Everything else uses outbox_installed_objects, because a name does not prove that
+-- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects add new names by replacing this
+-- function in the database.
 CREATE FUNCTION outbox_object_names() RETURNS name[]
 LANGUAGE sql STABLE
 AS $function$
@@ -7868,6 +8258,11 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Warns about unexpected privileges, but does not revoke them, because a service may depend on such a grant.
+--
+-- It also calls outbox_align_owners. Earlier releases of admin/1_roles.sql end by calling this function, but change the
+-- owner only of the tables that existed in their release. outbox_align_owners gives the remaining tables to the same owner.
+-- That call is skipped if the transaction has written nothing,
+-- because such a caller only wants the report.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -7939,8 +8334,10 @@ COMMENT ON FUNCTION outbox_role(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Finds the objects by name alone, which is safe only for the random name of a forwarder. New migrations use
--- privileges.sql.
+-- Sets the owner of the named objects, and revokes their public privileges. It finds the objects by name alone, so it could
+-- also match a user's object. That is safe only for the trigger functions that outbox_adopt generates, whose names are
+-- random. New migrations use privileges.sql instead. The function also adds the names to the list in the body of
+-- outbox_object_names. That list is kept in a function instead of a table, so that it is part of a schema-only dump.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8012,8 +8409,10 @@ COMMENT ON FUNCTION outbox_create_partitioned(text, text, integer, text, text, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Creates each partition as a new table, and then attaches it. CREATE TABLE ... PARTITION OF would lock out all
--- writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
+-- Creates the missing daily partitions of an outbox. It finds the missing periods from the bounds of the existing
+-- partitions instead of their names, because a user may have created partitions of other lengths. It creates each partition
+-- as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
+-- lock out all writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer
@@ -8086,7 +8485,8 @@ COMMENT ON FUNCTION outbox_create_partitions(regclass, integer, date) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- This procedure commits after each step, so it can have no SET clause.
+-- Drops the expired partitions of an outbox. The procedure commits after each step, and PostgreSQL does not allow that in a
+-- procedure with a SET clause. It therefore does not set search_path.
 CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -8159,7 +8559,10 @@ $function$;
 COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
 
 -- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
--- again. It never waits for long, because all writers queue behind a lock request.
+-- again. It never waits for long, because all writers queue behind a lock request. It does not even request the lock if a
+-- transaction that is older than a second uses the table, because such a transaction may run for much longer. It locks the
+-- parent table before the partition, as other statements do, because the opposite order could deadlock. Once it has both
+-- locks, nobody can write any more, and it checks again whether the partition has to be kept.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )
@@ -8236,7 +8639,7 @@ CREATE FUNCTION outbox_expired_partitions(
 ) RETURNS SETOF record
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
-SET timezone = 'UTC' -- a day of keep has 24 hours
+SET timezone = 'UTC' -- so that each day in the argument "keep" has exactly 24 hours
 AS $function$
 #variable_conflict use_column
 BEGIN
@@ -8276,7 +8679,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Returns all reasons why the events of a partition are not known to be delivered, or NULL.
+-- Returns all reasons why the events of a partition are not known to be delivered, or NULL. It queries the partition by its
+-- name instead of its regclass, because the regclass of a table that is dropped meanwhile is printed as a number.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8339,8 +8743,11 @@ COMMENT ON FUNCTION outbox_slot_behind_because(name, pg_lsn) IS 'Part of outbox_
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns why a partition can still get rows, or NULL. created_at is the start of the transaction, so one that began
--- before the partition's end may still add a row.
+-- Returns why a partition can still get rows, or NULL. The partition key, created_at, is the start time of the writer's
+-- transaction, so a transaction that
+-- began before the partition's end may still add a row. The end is compared with now() instead of clock_timestamp(),
+-- because pg_stat_activity is a snapshot from this transaction's first look at it, and would not show transactions that
+-- began later.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8377,7 +8784,7 @@ CREATE FUNCTION outbox_partitions(
 ) RETURNS SETOF record
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
-SET timezone = 'UTC' -- bounds are printed and read here
+SET timezone = 'UTC' -- the function converts the partition bounds to text and parses them again
 SET datestyle = 'ISO'
 AS $function$
 BEGIN
@@ -8475,8 +8882,10 @@ COMMENT ON FUNCTION outbox_create_polling(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards only events that are parked or wait for their topic, because the relay may just be sending an event in
--- another state.
+-- Discards only events that are parked or wait for their topic, because an event in any other state may be on its way to
+-- Kafka at this moment. The IDs are recorded in outbox_discarded, so that a replay does not send the events. The caller may
+-- lack the privilege for that, because earlier releases of admin/1_roles.sql grant nothing on that table. The function then
+-- only warns. It also removes the entries of outbox_discarded whose events the cleanup job has since deleted.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql
@@ -8535,9 +8944,10 @@ COMMENT ON FUNCTION outbox_discard(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns an outbox's table of parked events. If there is none, it fails unless the CDC relay may hold the events
--- instead. The parameters are named like the arguments of the public functions, and errors name the function in
--- "called".
+-- Returns an outbox's table of parked events. If there is no such table, it fails, unless the CDC relay may have parked
+-- events in outbox_held instead. In that case it returns NULL. The parameter "outbox" has the same name and meaning as in
+-- the public functions outbox_release and outbox_discard. "called" is the name of the public function
+-- that the user has called, which error messages show.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql
@@ -8562,7 +8972,8 @@ COMMENT ON FUNCTION outbox_need_parked_table(text, regclass) IS 'Part of outbox_
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Waits at most 2 seconds for its lock, because writers queue behind a lock request. That is long enough for the server
+-- Creates or drops the trigger that wakes the polling relay. It waits at most 2 seconds for its lock on the outbox, because
+-- writers queue behind a lock request. That is long enough for the server
 -- to cancel an autovacuum that is in the way (deadlock_timeout, 1 s).
 CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -8601,8 +9012,9 @@ $function$;
 COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
   'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
 
--- Notifies the polling relay of an insert. The payload is empty, because PostgreSQL sends equal notifications of a
--- transaction only once. A SET clause would make each insert more expensive, so all names are qualified instead.
+-- Notifies the polling relay of an insert. The payload is empty, so that all notifications of a transaction are equal, and
+-- PostgreSQL sends only one of them. A SET clause would make each insert more expensive, so all names are qualified
+-- instead.
 CREATE FUNCTION outbox_notify_relay() RETURNS trigger
 LANGUAGE plpgsql VOLATILE
 AS $function$
@@ -8616,8 +9028,8 @@ COMMENT ON FUNCTION outbox_notify_relay() IS 'Part of outbox_notify.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Accepts only a table that belongs to the outbox's owner. In a schema where others may create tables, they could have
--- put one there.
+-- Finds the table <outbox>_parked, and accepts it only if it belongs to the outbox's owner. In a schema where other roles
+-- may create tables, one of those roles could have created a table with that name.
 CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -8693,8 +9105,9 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- Deletes the flags whose rows are published or gone, page by page. It stops after a page whose rows are all still
--- waiting, and the next call continues behind that page.
+-- Deletes the flags whose rows are published or gone, in pages of 1,000 flags. A flag is a row of outbox_fallback that
+-- marks an outbox row as a fallback row. The function stops after a page whose rows are all still unpublished, and the next
+-- call continues after that page.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -8766,9 +9179,12 @@ COMMENT ON FUNCTION outbox_release(uuid[], regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Restoring writes WAL, which every slot of the server has to retain. A slot whose reader runs releases it after a while.
--- One that has not moved by the deadline is not waited for again, and a slow one gives up half of what it has left.
--- "reserves" has the bytes to leave to each such slot, or null for one that is ignored.
+-- Pauses the restoring of events while a slot is close to its WAL limit. Restoring writes WAL, which every slot of the
+-- server has to retain, so it could invalidate a slot. A slot whose reader is running releases that WAL after a while. By
+-- default, the function waits until each slot has half of max_slot_wal_keep_size left. A slot that has not moved by the
+-- deadline is not waited for again. If a slot has moved, but not far enough, the restore may use half of the room that the
+-- slot has left before it waits again. For each slot that has missed a deadline, "reserves" holds the bytes that must
+-- remain, or null if the slot is ignored.
 CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -8810,7 +9226,8 @@ COMMENT ON FUNCTION outbox_await_headroom(jsonb, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Waits until no process reads the slot, and fails at the recovery deadline. Kafka Connect stops a task asynchronously.
+-- Waits until no process reads the slot, and fails after outbox.recovery_timeout. The wait is needed because Kafka Connect
+-- stops a task asynchronously, so a stopped connector can still hold the slot.
 CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8838,7 +9255,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
--- fails at the recovery deadline. The second round catches the transactions that were being prepared during the first.
+-- fails after outbox.recovery_timeout. It waits in two rounds, because a transaction that runs PREPARE TRANSACTION during
+-- the first round seems to have ended. The second round finds it as a prepared transaction.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8892,7 +9310,10 @@ COMMENT ON FUNCTION outbox_awaits_connector(text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended.
+-- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended. If a
+-- program other than the connector has advanced the slot, writers may have stopped storing safety copies. The advance
+-- cannot be detected any more once the slot is dropped, so the function records it by setting outbox_copying.healthy_age to
+-- NULL, which means that writers store no copies.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp
@@ -8907,8 +9328,10 @@ COMMENT ON FUNCTION outbox_begin_repair(text) IS 'Private: part of the files in 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Makes the writers of a slot's outboxes keep their events in the tables, by recording each outbox's last position and
--- regenerating its write functions. It refuses if the slot has to be repaired first.
+-- Starts to retire a slot, which means to move its undelivered events into the tables and then drop it. This step makes the
+-- writers of the slot's outboxes keep their events in the tables, by recording each outbox's last position and
+-- regenerating its write functions. It refuses if the slot has to be repaired first. If the slot has skipped WAL, that
+-- possible gap is recorded beforehand, so that retiring the slot does not hide it.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -8966,7 +9389,10 @@ COMMENT ON FUNCTION outbox_clear_gap(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records the result of a repair, after which the slot is either decodable or gone.
+-- Records the result of a repair, after which the slot is either decodable or gone. If the slot is gone, or its relay is
+-- not OutboxCdcSource, the function also deletes the outbox's entry in outbox_marks, which says which rows the slot has
+-- seen. Without OutboxCdcSource, nothing would show that the slot had been recreated by hand. Once the entry is deleted,
+-- outbox_resend sends every unpublished row again.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9034,8 +9460,9 @@ COMMENT ON FUNCTION outbox_event_of_row(regclass, jsonb) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Records the retirement of slots: it marks the retained rows that they have delivered, and deletes their state. Call
--- it when their undelivered events are in the tables, in the transaction that drops the slots.
+-- Records that slots are retired, which means that they are dropped on purpose and writers no longer rely on them. It marks
+-- the retained rows that the slots have delivered as published, and deletes the state of the slots. Call it when their
+-- undelivered events are in the tables, in the transaction that drops the slots.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9094,6 +9521,10 @@ COMMENT ON FUNCTION outbox_note_gap(text, text) IS 'Private: records a possible 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records a possible gap for each shard whose slot is missing or invalidated. It does so even if an earlier call has
+-- already removed the slot from outbox_slots. Since that call, a new slot may have been created, used by writers and lost
+-- again, all before outbox_slot_made could record it. That would leave no trace, so the gap is extended to the present. If
+-- the function returns true, it has changed something, and the caller has to commit before it creates a new slot.
 CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9149,9 +9580,10 @@ COMMENT ON FUNCTION outbox_note_undecodable(text) IS 'Private: part of the files
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It
--- consumes nothing. The message formats are those of the logical replication protocol, version 1. "reader" is a role
--- that may replicate.
+-- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It only peeks
+-- at the changes, so the slot does not advance. The message formats are those of the logical replication protocol, version
+-- 1, and the comment on each WHEN branch lists the fields of that message type. "reader" is a role that may replicate. It
+-- is needed only for the first FETCH, which decodes all the changes.
 CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
 RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
 LANGUAGE plpgsql
@@ -9302,7 +9734,8 @@ COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
 
 -- Finds the roles that may insert and delete rows directly. Membership counts even without inheritance, because of SET
--- ROLE. A superuser can bypass every check of ours, so one counts only through the roles that were granted to it.
+-- ROLE. A superuser can bypass all of our checks anyway, so a superuser is listed only if a role that was granted to it has
+-- these privileges.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -9327,7 +9760,7 @@ COMMENT ON FUNCTION outbox_direct_writers(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the time at which a wait that begins now gives up. The setting outbox.recovery_timeout gives the duration, by
+-- Returns the deadline for a wait that begins now. The setting outbox.recovery_timeout gives the duration, by
 -- default 60 seconds.
 CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
 LANGUAGE sql VOLATILE
@@ -9340,8 +9773,10 @@ COMMENT ON FUNCTION outbox_recovery_deadline() IS 'Private: part of the files in
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the slots of an outbox, or those that the settings name, each with its publication and relay. It fails unless
--- they are safe to work on.
+-- Returns the slots of an outbox, each with its publication and relay. The settings outbox.slot_name,
+-- outbox.publication_name and outbox.shards override the registered values. The function fails unless it is safe to recover
+-- these slots. In particular, it rejects a publication that does not belong to the slot, because the slot would then look
+-- undecodable or empty. It does accept a slot that the outbox used earlier and has since left.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -9459,7 +9894,9 @@ COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, intege
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
 -- Fails if an unpublished row has a position above the outbox's sequence, and lowers a baseline that is above the
--- sequence. A resent row takes a new position. Unless that is above the baseline, the row would be resent again.
+-- sequence. The baseline is the position above which the slot has seen every row, so only rows up to the baseline are
+-- resent. A resent row takes a new position from the sequence. If that position were not above the baseline, the row would
+-- be resent again.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9483,8 +9920,10 @@ $function$;
 
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
--- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. There
--- is no default for keep_rows, so that nobody deletes a retained history by accident.
+-- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. If
+-- keep_rows is false, the reinserted rows are deleted at once, as transient events are. There is no default for keep_rows,
+-- so that nobody deletes a retained history by accident. The INSERT sorts the deleted rows first, so all of them are
+-- deleted before the first is reinserted, and no ID is in the table twice.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql
@@ -9579,7 +10018,10 @@ COMMENT ON FUNCTION outbox_resend_rows(boolean, integer, regclass, name, name, i
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Copies the events that a slot holds up to an LSN into their outbox tables.
+-- Copies the events that a slot holds up to an LSN into their outbox tables. They become fallback rows, which the relay
+-- publishes in the order of an LSN that is stored for each row. The variable flag_lsn supplies that LSN. It rises in commit
+-- order, and stays below the LSN of the event's commit. The function first restores the safety copies of events that the
+-- slot has skipped, because those events are older.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9670,6 +10112,16 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
   'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
 
+-- Inserts safety copies into the outbox as fallback rows. It skips an event that is held or spilled, because a second row
+-- would change the event's place in the order of delivery. The restored rows get negative positions, so that they come
+-- before all rows that writers have left in the table.
+--
+-- A safety copy is a JSON object with one member per column. In it, to_json has stored the value of an hstore column as a
+-- nested object, which the type hstore cannot parse. For such a column, the function appends a second member with the same
+-- name and the text form of the value. Of two members with the same name, PostgreSQL
+-- uses the last.
+--
+-- Errors are raised again with a new message, because the details of the original error contain the event's data.
 CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
@@ -9757,7 +10209,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- Returns the basis of the bookmark for restoring safety copies. A transaction that was open at the first pass can add
+-- Returns the basis of the bookmark for restoring safety copies. The bookmark is the LSN at which the next batch starts,
+-- and it is valid only while its basis stays the same. A transaction that was open at the first pass can add
 -- a copy before the bookmark. The basis therefore changes when all those transactions have ended, which causes a second
 -- pass.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
@@ -9777,6 +10230,9 @@ COMMENT ON FUNCTION outbox_restore_basis(text, pg_lsn) IS 'Private: part of outb
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records that a slot is missing or invalidated, and restores its safety copies to the outbox. Call it before a new slot
+-- exists. A new slot would see the inserts of the restored rows, so it would deliver these events
+-- a second time, and would have to retain their WAL.
 CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -9801,6 +10257,13 @@ COMMENT ON FUNCTION outbox_slot_gone(name, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records a new slot. For each outbox, it stores in outbox_marks which rows precede the slot, so that those rows are not
+-- marked as published when the slot advances. The function updates the registry, through outbox_end_retirement, before
+-- outbox_marks. A connector locks the two tables
+-- in the same order, so this cannot deadlock with it. The function also restores the safety copies of transactions that
+-- were still open while the slot was missing. If the slot replaces an earlier slot of the same name, the function records
+-- the LSN at which the new slot begins. The connector then notices if that slot is recreated or advanced before the
+-- connector starts.
 CREATE FUNCTION outbox_slot_made(slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', only_without_marks boolean DEFAULT false, shards integer DEFAULT 1) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -9883,8 +10346,9 @@ COMMENT ON FUNCTION outbox_end_retirement(text, integer) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Fails unless the batch is at least 1 and the table is an outbox. The parameters are named like the arguments of the
--- public functions, and errors name the function in "called".
+-- Fails unless the batch is at least 1 and the table is an outbox. "batch" and "outbox" are the arguments of the same names
+-- that the user has given to a public function. "called" is the name of the public function that the user has called, which
+-- error messages show.
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp
@@ -10000,8 +10464,13 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 
--- Creates an empty copy of a table, and returns it. If a table of that name exists, it checks that this is an outbox
--- with a trusted owner, and returns that instead.
+-- Creates an empty copy of a table, and returns it. If a table of that name exists, the function checks that it is an
+-- outbox with a trusted owner, and returns the existing table instead.
+--
+-- The existing table can be an outbox of ours, perhaps partitioned or with further columns, or it can be an unrelated
+-- table. The write functions run with the privileges of its owner, so the owner must be the current user or the owner of
+-- the original table. Only the first nine columns of the original are compared, because any later columns were added by the
+-- service.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -10165,8 +10634,9 @@ COMMENT ON FUNCTION outbox_set_relay(text, boolean, regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the filter as PostgreSQL prints it, or NULL if a single shard publishes all rows. The hash's sign is masked,
--- because mod would keep it. admin/2_publication.sql must use the same expression.
+-- Returns the row filter of a shard's publication, in the form in which PostgreSQL prints it, or NULL if a single shard
+-- publishes all rows. The sign bit of the hash is cleared, because mod would return a negative shard number for a negative
+-- hash. admin/2_publication.sql must use the same expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -10180,8 +10650,9 @@ COMMENT ON FUNCTION outbox_shard_filter(integer, integer) IS 'Returns the row fi
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Appends the number of shards and the shard's index to a name, unless there is only one shard. With the number in
--- their names, the next set of slots and publications can be created beside the one that is being read.
+-- Appends the number of shards and the shard's index to a name, unless there is only one shard. Because the names contain
+-- the number of shards, the slots and publications for a new number of shards can be created while the current slots are
+-- still being read.
 CREATE FUNCTION outbox_shard_name(name text, shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE STRICT
 SET search_path = pg_catalog, pg_temp
@@ -10195,7 +10666,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Creates the trigger that replays a row whose published_at is set to NULL, unless the trigger exists. It is an AFTER
--- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function.
+-- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function. The
+-- function first takes a lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers
+-- do queue behind the lock request of CREATE TRIGGER, so that request times out after 200 ms.
 CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10216,7 +10689,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
 
--- An UPDATE visits rows in any order, so they are collected here and sent at commit, in the order of their positions.
+-- Adds an outbox row to the table outbox_unmarked when its published_at is set to NULL. The rows are not replayed at once,
+-- because an UPDATE visits rows in any order. Another trigger sends them at commit, in the order of their positions.
 CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10343,7 +10817,9 @@ COMMENT ON FUNCTION outbox_replay_check_payloads(regclass, uuid[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Leaves out rows that the relay has yet to send from the table, and the copies of earlier replays.
+-- Selects the events for a replay, which publishes retained events again. It leaves out the rows that the relay has yet to
+-- send from the table, and the copies of
+-- rows that an earlier replay has inserted for the polling relay.
 CREATE FUNCTION outbox_replay_events(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox')
@@ -10371,7 +10847,8 @@ COMMENT ON FUNCTION outbox_replay_events(uuid[], text, text, text, timestamp wit
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Leaves room for the replay's headers within constraint outbox_key_and_headers_size.
+-- Returns whether an event is small enough to be replayed. The limit is below that of the constraint
+-- outbox_key_and_headers_size, to leave room for the headers that a replay adds.
 CREATE FUNCTION outbox_replay_fits(aggregate_id text, event_type text, headers jsonb) RETURNS boolean
 LANGUAGE sql STABLE
 RETURN pg_catalog.octet_length(aggregate_id) + pg_catalog.octet_length(event_type) + pg_catalog.octet_length(headers::text) <= 64000;
@@ -10499,8 +10976,9 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Inserts copies of the rows, because the polling relay reads only committed rows. The relay takes each original's IDs
--- and time from the copy's headers.
+-- Replays rows for the polling relay by inserting copies of them. Under CDC, a replay deletes, reinserts and restores the
+-- rows within one transaction. That method would not work here, because the polling relay reads only committed rows, and
+-- would see no change. The relay takes the IDs and the creation time of each original from the headers of its copy.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10535,8 +11013,10 @@ COMMENT ON FUNCTION outbox_replay_as_copies(regclass, uuid[], timestamp with tim
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- A slot carries only inserts. So the rows are deleted and inserted with the added headers, and then get their own
--- headers back. Other transactions see no change, and any version of the connector sends the same IDs.
+-- Replays rows through the slot. The slot carries only inserts, so the function deletes the rows and inserts them again
+-- with the added headers. It then restores their original headers with an update. Other transactions see no change, and
+-- every version of the connector sends the events with their original IDs. The INSERT sorts the deleted rows first, so all
+-- of them are deleted before the first is reinserted.
 CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10589,6 +11069,10 @@ COMMENT ON FUNCTION outbox_replay_through_slot(regclass, uuid[], timestamp with 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Publishes the rows again whose published_at this transaction has set to NULL, and which are listed in outbox_unmarked.
+-- The trigger runs at commit, once for each listed row. The first call handles all rows of the outbox, so the later calls
+-- find nothing to do. Rows that are older than the slot are marked as published here, because outbox_mark_published never
+-- marks such rows. outbox_mark_published marks the other replayed rows once the slot has confirmed this commit.
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10630,6 +11114,9 @@ COMMENT ON FUNCTION outbox_replay_unmarked() IS 'Private: replays the collected 
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Stores the spilled changes of a slot in outbox_held. Each row of that table must belong to an outbox, so a change that
+-- names no outbox is stored under one of the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held
+-- events.
 CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
   relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
@@ -10659,6 +11146,13 @@ COMMENT ON FUNCTION outbox_cdc_spill(text, bigint[], text[], bigint[], bigint[],
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records how far a spill has read a slot, before the spill confirms that LSN to the slot. The function locks the slot's
+-- row in outbox_spills, and then checks that the spill still holds the slot. If a connector had taken the
+-- slot back, that connector would not notice the newly spilled changes.
+--
+-- outbox_reads records what the connector has read from each outbox. Such a row applies only while its relay_lsn, the
+-- highest confirmed LSN, equals that in outbox_slots. A spill does not change what the
+-- connector has read, so the function updates relay_lsn in both tables.
 CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -10731,6 +11225,10 @@ COMMENT ON FUNCTION outbox_cdc_spill_state(text, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Deletes the spilled changes that the relay has delivered or held. The changes of a transaction that share an LSN are
+-- deleted either all or not at all, because the connector's offset
+-- identifies such a change by its number among them. Delivered retained rows that are older than the slot are marked as
+-- published here. outbox_mark_published never marks such rows, so they would otherwise be reported as missed.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -10863,8 +11361,12 @@ COMMENT ON FUNCTION outbox_cdc_keep_quarantined(text, uuid, jsonb, boolean) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Examines the next 1,000 of the rows that outbox_missed_rows counts from. Behind a backlog, the relay moves a bookmark
--- past those that are flagged or held, so that a missed row is found even if the backlog does not shrink.
+-- Looks for missed rows, as outbox_missed_rows does, but examines only 1,000 rows per call. The candidates are the
+-- unpublished rows that were written before the slot could see them. A candidate is missed unless it is a fallback row or a
+-- held event. When the relay calls this function ("advances"), it stores the position after the candidates that are not
+-- missed as a bookmark, and the next call continues there. A missed row behind a large backlog is therefore found even if
+-- the backlog
+-- does not shrink.
 CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -10919,8 +11421,9 @@ COMMENT ON FUNCTION outbox_clear_quarantine(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the number of an outbox's fallback rows, and the creation time of the oldest. A flag can outlive its row, so
--- it looks up the rows of the first flags.
+-- Returns the number of an outbox's fallback rows, and the creation time of the oldest. Each fallback row has a flag, which
+-- is an entry in outbox_fallback. A flag can outlive its row, so the function does not just count the flags, but looks up
+-- their rows. Above 10,000 rows, it estimates the number instead.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -10973,8 +11476,8 @@ COMMENT ON FUNCTION outbox_count_held(regclass, text[]) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts the rows in a sample of evenly spaced pages. That needs no statistics, which trail a growing backlog and know
--- nothing of a single outbox.
+-- Estimates a number of rows by counting them in a sample of evenly spaced pages. It does not use the planner's statistics,
+-- because they lag behind a growing backlog, and describe the whole table instead of a single outbox.
 CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
@@ -10998,8 +11501,9 @@ COMMENT ON FUNCTION outbox_estimate(regclass, regclass, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Returns the code and the message of the first problem with an outbox's adoptions, relay, slot or publication, or
--- NULLs if there is none.
+-- Returns the code and the message of the first problem with an outbox's adopted tables (see outbox_adopt), relay, slot or
+-- publication, or NULLs if there is none. A missing or unusable slot is reported only if the outbox is in use, because the
+-- migrations always create the table "outbox", even where only other outboxes are used.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -11063,8 +11567,10 @@ COMMENT ON FUNCTION outbox_find_problem(regclass) IS 'Private: part of outbox_st
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Counts the unpublished rows up to the baseline that are neither flagged nor held. They were written before the slot
--- could see them.
+-- Counts the missed rows of an outbox. These are the unpublished rows that were written before the slot could see them,
+-- which means that their position is at most the result of the function outbox_baseline. Fallback rows and held events do
+-- not count, because the relay
+-- sends them from the tables.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql
@@ -11315,6 +11821,11 @@ COMMENT ON FUNCTION outbox_explicit_topics(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
+-- Records the explicit topics that a relay has declared in its setting explicit.topics. These are the topics that a writer
+-- may name for an event, instead of the topic that the aggregate type selects. During a rolling deployment, polling relays
+-- with different lists
+-- run side by side. Each relay keeps renewing its own list, and writers may use the topics of all these lists. A list that
+-- has not been renewed for a minute is deleted.
 CREATE FUNCTION outbox_note_topics(outbox regclass, relay text, listed text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -11457,7 +11968,11 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets the owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+-- Sets the owner and the initial privileges of the objects that a migration has added. admin/1_roles.sql decides what each
+-- role may do, but existing relays, monitors and scheduled jobs must keep working until that script is run again. This
+-- block therefore grants them their new routines. It recognizes each kind of role by one routine that the role may already
+-- call (typical_routine). It also lets the roles that make backups read new tables, and adds the new names to
+-- outbox_object_names, where the tools of earlier releases look for them.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
@@ -11528,7 +12043,7 @@ SELECT outbox_create_polling('outbox'::regclass);
 SELECT outbox_merge_constraints();
 
 -- Vacuum must not truncate the tables whose rows are deleted or replaced in normal operation. outbox_fallback and
--- outbox_held have to shrink, because queries skip them when they have no pages.
+-- outbox_held are left out on purpose. They have to shrink, because queries skip them when they have no pages.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',
