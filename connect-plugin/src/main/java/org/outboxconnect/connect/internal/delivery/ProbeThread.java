@@ -37,7 +37,8 @@ final class ProbeThread {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | RejectedExecutionException | TimeoutException reportedByTheJob) {
-      // The job has already given its caller the result that applies if it ends early.
+      // There is nothing to report. The caller holds a default result, which stays in effect if the
+      // job fails, is rejected or times out.
     }
   }
 
@@ -46,8 +47,9 @@ final class ProbeThread {
   }
 
   /**
-   * Closes the copy and ends the thread. A copy that hangs is never closed, because it could return
-   * later, and then close what it shares with the SMTs of the next task.
+   * Closes the copy and ends the thread. If a job is still hanging, the copy is left open. A close
+   * that is queued behind that job could run much later, and release resources that the SMTs of the
+   * next task also use.
    */
   void close(long maxMillis) {
     if (!isBusy()) {

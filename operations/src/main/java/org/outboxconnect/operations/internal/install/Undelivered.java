@@ -14,9 +14,9 @@ final class Undelivered {
 
   /**
    * Builds an SQL condition on the outbox's {@code position} column. It selects the retained rows
-   * that the slot has seen, which means that their inserts are in the slot's stream. Fallback rows
-   * can also match the condition, although the slot does not deliver them, so {@link #ROWS} counts
-   * them anyway.
+   * that the slot has seen, which means that their inserts are in the slot's stream. {@link #ROWS}
+   * leaves out the rows that match, because the slot delivers them. It makes an exception for
+   * fallback rows, which can match although the slot does not deliver them.
    */
   private static final String SEEN =
       """
@@ -88,7 +88,7 @@ final class Undelivered {
     return rows;
   }
 
-  /** Whether a slot is being read and has not yet confirmed an LSN. */
+  /** Whether a slot is being read and has not yet confirmed the given LSN. */
   boolean isReading(String lsn) throws SQLException {
     for (Outbox outbox : withSlots) {
       if (!outbox

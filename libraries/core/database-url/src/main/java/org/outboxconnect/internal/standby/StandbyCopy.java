@@ -50,9 +50,9 @@ public enum StandbyCopy {
       return FOLLOWS;
     }
     // An old catalog_xmin is a fault only if the standby has caught up, because a copy cannot
-    // advance before the standby has replayed the WAL up to the slot's position. Either hasReplayed
-    // or a recent xmin proves that it has caught up. The xmin alone is not enough, because on a
-    // former primary, leftover physical slots keep the xmin from advancing.
+    // advance before the standby has replayed the WAL up to the slot's position. A recent xmin
+    // proves that it has caught up. On a former primary, however, leftover physical slots keep the
+    // xmin old, so hasReplayed is accepted as proof too.
     return catalogXmin > oldest && (hasReplayed || (xmin != null && xmin <= oldest))
         ? STALE
         : UNKNOWN;

@@ -105,8 +105,8 @@ final class OutboxReader {
 
   /**
    * Reads the next events after a position, apart from those that {@link #SENDABLE} excludes. The
-   * query's predicate for unavailable partitions cannot be expressed in SQL, so the caller has to
-   * apply it.
+   * result can include events for unavailable Kafka partitions. {@code query} has a Java predicate
+   * for those, which SQL cannot evaluate, so the caller has to apply it.
    */
   Rows read(long after, Query query, Collection<Event> skipped) throws SQLException {
     int wanted = Math.min(limit, query.limit());
@@ -136,7 +136,7 @@ final class OutboxReader {
     return 3 * rows.stream().mapToLong(EventRow::characters).sum();
   }
 
-  /** Reads the rows of those of these events that are still unpublished. */
+  /** Reads the rows of the given events, and leaves out any that have been published. */
   List<EventRow> read(List<Event> events) throws SQLException {
     if (events.isEmpty()) {
       return List.of();
