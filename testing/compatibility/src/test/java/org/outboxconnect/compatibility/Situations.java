@@ -59,7 +59,7 @@ final class Situations {
             .is(FindingKind.EVENTS_PARKED, "are parked"),
         cdc("quarantined events")
             .after("UPDATE outbox_registry SET quarantined_events = 2")
-            .is(FindingKind.EVENTS_QUARANTINED, "are quarantined"),
+            .is(FindingKind.EVENTS_QUARANTINED, "quarantined them"),
         cdc("dead letter")
             .after(
                 """

@@ -71,7 +71,7 @@ class StandbySlotsIT {
       for (String command : List.of("status", "doctor")) {
         assertThat(ctl(primary, "plain", "plain").run(command).exits(1).out())
             .contains(entries)
-            .contains("The relay is 1h")
+            .contains("not been published for up to 60 min")
             .doesNotContain("brokers");
       }
       assertThat(ctl(primary).run("recover", "--yes").exits(1).text())
