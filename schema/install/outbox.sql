@@ -1999,7 +1999,7 @@ BEGIN
     ELS$template$::text,
       parts || jsonb_build_object(
         'copy_setting', quote_literal(copy_setting),
-        'copy', outbox_home.outbox_template_copy(
+        'copy', outbox_home.outbox_template_copy_at(
           outbox, '(SELECT inserted.id, inserted.aggregate_id, inserted.event)'::text, 'inserted.lsn'::text)));
   ELSIF copy_setting IS NOT NULL THEN
     with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
@@ -6473,9 +6473,19 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
--- aggregate_id and event. "lsn" is the expression that orders the copies. Its default rises from row to row, because
--- storing each copy writes WAL.
-CREATE FUNCTION outbox_template_copy(outbox regclass, events text, lsn text DEFAULT 'pg_current_wal_insert_lsn()') RETURNS text
+-- aggregate_id and event. The statement reads the WAL insert position for each copy. Inserting a copy itself writes WAL, so
+-- the copies of one call get rising LSNs.
+CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_template_copy_at(outbox, events, 'pg_current_wal_insert_lsn()'::text)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
+
+-- Returns the same statement with another expression for the LSN, by which recovery orders the copies.
+CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
@@ -6487,7 +6497,7 @@ AS $function$
   FROM outbox_home.outbox_registry WHERE outbox_table = outbox
 $function$;
 
-COMMENT ON FUNCTION outbox_template_copy(regclass, text, text) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_copy_at(regclass, text, text) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
@@ -8050,7 +8060,8 @@ AS $function$
     ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
     ('function', 'outbox_template_backlog', 'outbox_adoptions'),
     ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
-    ('function', 'outbox_template_copy', 'regclass, text, text'),
+    ('function', 'outbox_template_copy', 'regclass, text'),
+    ('function', 'outbox_template_copy_at', 'regclass, text, text'),
     ('function', 'outbox_template_copy_decision', 'regclass, jsonb'),
     ('function', 'outbox_template_copy_setting', 'regclass'),
     ('function', 'outbox_template_emit_refusal', 'regclass'),

@@ -2,8 +2,6 @@
 --
 -- Run it in one transaction, in the schema of V1. It replaces routines, which does not block writers.
 
-DROP FUNCTION outbox_template_copy(regclass, text);
-
 -- scripts/migration writes the lines from here to the next such comment.
 DO $schema$
 DECLARE
@@ -29,7 +27,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Lists the check constraints of an outbox. PostgreSQL prints a date, time or interval in a constraint according to the
--- session's settings. This function fixes those, so that sessions in different regions generate the same write functions.
+-- session's settings. This function uses fixed values for those settings, so that sessions in different regions generate
+-- the same write functions.
 CREATE OR REPLACE FUNCTION outbox_rules(outbox regclass) RETURNS TABLE (name name, condition text, is_standard boolean)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres'
@@ -55,7 +54,8 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the values for the placeholders in the templates of a write function. Each write function has a row form for
--- one event, and an array form. Both are filled from the same templates, and these parts are all that differs.
+-- one event, and an array form for several events. Both forms are generated from the same templates, and differ only in
+-- these values.
 CREATE OR REPLACE FUNCTION outbox_template_parts(outbox regclass, is_row_form boolean) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -130,7 +130,11 @@ EXECUTE pg_catalog.replace($source$
 -- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
 -- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
 --
--- A pooled connection finds its cache expired at nearly every write, so one query evaluates all conditions.
+-- A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
+-- evaluates all conditions in one query. The cached result expires with the current second or WAL segment, which requires
+-- reading the current LSN. Aurora has no current LSN unless logical replication is on, so the LSN is read only if the slots
+-- have decoded a transaction, which proves that it is on. The block under IF false never runs. It only keeps the names of
+-- the slots and publications in the function's source, where outboxctl finds them if the registry has been truncated.
 CREATE OR REPLACE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -204,8 +208,9 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
--- of the query that checks the slots, and decide_copying has the statements that follow a successful check. The answer
--- "copy" always comes from outbox_needs_copies, which is expensive, so the fragments avoid calling it where they can.
+-- of the query that checks the slots, and decide_copying has the statements that follow a successful check. Only
+-- outbox_needs_copies can decide that copies are needed. That function is expensive, so the fragments avoid calling it
+-- where they can.
 CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -249,7 +254,8 @@ EXECUTE pg_catalog.replace($source$
 -- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
 -- the WAL, so the table stays empty.
 --
--- The function turns sequential scans off, because the planner prefers one on an empty table. See
+-- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
+-- delete from a table that it considers empty. See
 -- docs/development/rationale.md#why-a-function-and-not-two-statements-from-the-client.
 CREATE OR REPLACE FUNCTION outbox_template_transient(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
@@ -294,7 +300,7 @@ BEGIN
     ELS$template$::text,
       parts || jsonb_build_object(
         'copy_setting', quote_literal(copy_setting),
-        'copy', outbox_home.outbox_template_copy(
+        'copy', outbox_home.outbox_template_copy_at(
           outbox, '(SELECT inserted.id, inserted.aggregate_id, inserted.event)'::text, 'inserted.lsn'::text)));
   ELSIF copy_setting IS NOT NULL THEN
     with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
@@ -345,8 +351,8 @@ COMMENT ON FUNCTION outbox_template_transient(regclass, jsonb) IS 'Private: part
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Checks whether a slot would deliver a row that is inserted now. It gives the same answer on every server version, which
--- keeps generated functions safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted now. The same code works on every server version, so the
+-- generated write functions that use this check remain safe after pg_upgrade.
 CREATE OR REPLACE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -361,7 +367,8 @@ COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Has the conditions of outbox_slot_check, which the write functions also evaluate whenever their cached result has expired.
+-- Evaluates the conditions of outbox_slot_check. The write functions cache the result of this check, and call this function
+-- again whenever the cached result has expired.
 --
 -- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
 -- Every caller fixes its search_path, and only the owner may call it.
@@ -410,7 +417,9 @@ COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
+-- Returns the time from which writers store safety copies, unless Kafka acknowledges further records. PostgreSQL resolves
+-- the names in a RETURN body when the function is created. The function therefore needs no SET clause for search_path, and
+-- without such a clause PostgreSQL can inline it.
 CREATE OR REPLACE FUNCTION outbox_copying_starts(state outbox_copying, copy_after interval) RETURNS timestamptz
 LANGUAGE sql STABLE
 RETURN CASE WHEN state.healthy_age IS NOT NULL THEN least(
@@ -422,8 +431,10 @@ COMMENT ON FUNCTION outbox_copying_starts(outbox_copying, interval) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Compares a slot's stored times with the clock. It allows forced_at one more second, because outboxctl spill sets it
--- that far ahead. Its body is resolved when it is created, so it needs no SET clause, and PostgreSQL can inline it.
+-- Returns whether any of a slot's stored times lies in the future. forced_at, the time from which outboxctl spill makes
+-- writers store safety copies, may lie one second in the future, because that command sets it so far ahead. PostgreSQL
+-- resolves the names in a RETURN body when the function is created. The function therefore needs no SET clause for
+-- search_path, and without such a clause PostgreSQL can inline it.
 CREATE OR REPLACE FUNCTION outbox_has_future_times(state outbox_copying) RETURNS boolean
 LANGUAGE sql VOLATILE
 RETURN coalesce(
@@ -464,8 +475,9 @@ COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Has the first condition of outbox_needs_copies, which the write functions evaluate in their check of the slot. It looks a
--- second ahead, because a writer keeps the answer for that long. Like outbox_slot_state, it is written to be inlined.
+-- Returns whether the stored times of a slot call for safety copies. This is the first condition of outbox_needs_copies,
+-- and the write functions also evaluate it when they check the slot. It looks one second ahead, because a writer caches the
+-- answer for that long. Like outbox_slot_state, it has no SET clause, so that PostgreSQL can inline it.
 CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $function$
@@ -479,9 +491,21 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
--- aggregate_id and event. "lsn" is the expression that orders the copies. Its default rises from row to row, because
--- storing each copy writes WAL.
-CREATE FUNCTION outbox_template_copy(outbox regclass, events text, lsn text DEFAULT 'pg_current_wal_insert_lsn()') RETURNS text
+-- aggregate_id and event. The statement reads the WAL insert position for each copy. Inserting a copy itself writes WAL, so
+-- the copies of one call get rising LSNs.
+CREATE OR REPLACE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_template_copy_at(outbox, events, 'pg_current_wal_insert_lsn()'::text)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
+$source$, 'outbox_home', home);
+
+EXECUTE pg_catalog.replace($source$
+-- Returns the same statement with another expression for the LSN, by which recovery orders the copies.
+CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
@@ -493,11 +517,12 @@ AS $function$
   FROM outbox_home.outbox_registry WHERE outbox_table = outbox
 $function$;
 
-COMMENT ON FUNCTION outbox_template_copy(regclass, text, text) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_copy_at(regclass, text, text) IS 'Private: part of outbox_regenerate.';
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration writes the list. It is not a table, because tests truncate tables and a dump can omit their rows.
+-- Lists the objects that the outbox migrations have created. scripts/migration generates the list. The list is kept in a
+-- function instead of a table, because tests truncate tables and a dump can omit their rows.
 -- A signature is the argument types of a routine, or the columns of a table or view.
 CREATE OR REPLACE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
@@ -824,7 +849,8 @@ AS $function$
     ('function', 'outbox_template_array_form', 'outbox_registry, jsonb, text'),
     ('function', 'outbox_template_backlog', 'outbox_adoptions'),
     ('function', 'outbox_template_backlog_order', 'outbox_adoptions'),
-    ('function', 'outbox_template_copy', 'regclass, text, text'),
+    ('function', 'outbox_template_copy', 'regclass, text'),
+    ('function', 'outbox_template_copy_at', 'regclass, text, text'),
     ('function', 'outbox_template_copy_decision', 'regclass, jsonb'),
     ('function', 'outbox_template_copy_setting', 'regclass'),
     ('function', 'outbox_template_emit_refusal', 'regclass'),
@@ -871,7 +897,8 @@ COMMENT ON FUNCTION outbox_installed_objects() IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- scripts/migration sets the number. Roles without privileges read it from pg_proc, so that line must keep its form.
+-- Returns the schema's version number, which scripts/migration sets in the body. Roles that may not call this function read
+-- the number from its source text in pg_proc, so the SELECT line must keep its form.
 CREATE OR REPLACE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -888,7 +915,7 @@ EXECUTE pg_catalog.replace($source$
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_is_copying_due, outbox_slot_state, outbox_template_copy, outbox_template_copy_decision}';
+  new_names CONSTANT name[] := '{outbox_is_copying_due, outbox_slot_state, outbox_template_copy_at, outbox_template_copy_decision}';
   ambiguous text;
 BEGIN
   SET LOCAL search_path = pg_catalog, pg_temp;
@@ -911,11 +938,15 @@ $block$;
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Sets the owner and the first privileges of new objects. admin/1_roles.sql decides what each role may do.
+-- Sets the owner and the initial privileges of the objects that a migration has added. admin/1_roles.sql decides what each
+-- role may do, but existing relays, monitors and scheduled jobs must keep working until that script is run again. This
+-- block therefore grants them their new routines. It recognizes each kind of role by one routine that the role may already
+-- call (typical_routine). It also lets the roles that make backups read new tables, and adds the new names to
+-- outbox_object_names, where the tools of earlier releases look for them.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');
-  new_names CONSTANT name[] := '{outbox_is_copying_due, outbox_slot_state, outbox_template_copy, outbox_template_copy_decision}';
+  new_names CONSTANT name[] := '{outbox_is_copying_due, outbox_slot_state, outbox_template_copy_at, outbox_template_copy_decision}';
   routines_by_role CONSTANT jsonb := '{}';
   -- Whoever may call one of these does the work of that role.
   typical_routine CONSTANT jsonb := '{

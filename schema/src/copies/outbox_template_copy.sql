@@ -1,7 +1,17 @@
 -- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
--- aggregate_id and event. "lsn" is the expression that orders the copies. Its default rises from row to row, because
--- storing each copy writes WAL.
-CREATE FUNCTION outbox_template_copy(outbox regclass, events text, lsn text DEFAULT 'pg_current_wal_insert_lsn()') RETURNS text
+-- aggregate_id and event. The statement reads the WAL insert position for each copy. Inserting a copy itself writes WAL, so
+-- the copies of one call get rising LSNs.
+CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
+LANGUAGE sql STABLE
+SET search_path = pg_catalog, pg_temp
+AS $function$
+  SELECT outbox_home.outbox_template_copy_at(outbox, events, 'pg_current_wal_insert_lsn()'::text)
+$function$;
+
+COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
+
+-- Returns the same statement with another expression for the LSN, by which recovery orders the copies.
+CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
 AS $function$
@@ -13,4 +23,4 @@ AS $function$
   FROM outbox_home.outbox_registry WHERE outbox_table = outbox
 $function$;
 
-COMMENT ON FUNCTION outbox_template_copy(regclass, text, text) IS 'Private: part of outbox_regenerate.';
+COMMENT ON FUNCTION outbox_template_copy_at(regclass, text, text) IS 'Private: part of outbox_regenerate.';

@@ -47,7 +47,7 @@ BEGIN
     ELS$template$::text,
       parts || jsonb_build_object(
         'copy_setting', quote_literal(copy_setting),
-        'copy', outbox_home.outbox_template_copy(
+        'copy', outbox_home.outbox_template_copy_at(
           outbox, '(SELECT inserted.id, inserted.aggregate_id, inserted.event)'::text, 'inserted.lsn'::text)));
   ELSIF copy_setting IS NOT NULL THEN
     with_copies := outbox_home.outbox_fill($template$IF current_setting({{copy_setting}}, true) = 'true' THEN
