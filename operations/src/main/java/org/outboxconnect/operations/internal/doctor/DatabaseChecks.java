@@ -10,13 +10,10 @@ import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 import org.outboxconnect.internal.standby.StandbyCopy;
 import org.outboxconnect.monitor.verdict.FindingKind;
-import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.install.CopyAdvice;
 import org.outboxconnect.operations.internal.install.LeftoverSlot;
 import org.outboxconnect.operations.internal.install.Registration;
-import org.outboxconnect.operations.internal.server.Connector;
-import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
@@ -75,7 +72,7 @@ final class DatabaseChecks {
   List<Outbox> run() throws Exception {
     database.requirePrimary();
     if (database.locate("outbox_registry").isEmpty()) {
-      withoutRegistry();
+      new NoRegistryChecks(context, database, report).run();
       return List.of();
     }
     new PostgresAdmin(database).requireOneOwner();
@@ -173,57 +170,6 @@ final class DatabaseChecks {
       }
     }
     return findings;
-  }
-
-  /**
-   * Returns the selected connectors, or an empty list if the request to Kafka Connect fails. Doctor
-   * reports that failure later, when it checks Kafka Connect.
-   */
-  private List<Connector> connectorsIfReachable() {
-    try {
-      return context.hasConnect() ? context.selectedConnectors() : List.of();
-    } catch (CommandException reportedLater) {
-      return List.of();
-    }
-  }
-
-  private void withoutRegistry() throws SQLException {
-    if (database.locate("outbox_marks").isPresent()) {
-      report.error(
-          "schema-outdated",
-          database.url().database(),
-          "The outbox migrations are older than this version",
-          "Nothing checks that writers, slot and connector agree, and OutboxCdcSource cannot run",
-          "run `outboxctl install`");
-      return;
-    }
-    MonitorView monitor = MonitorView.of(context, connectorsIfReachable());
-    monitor.tablesWithoutSlot().forEach(text -> report.advise("not-installed", text));
-    List<String> oneTable = monitor.oneTableOutboxes().stream().map(MonitorView::name).toList();
-    if (!monitor.failure().isEmpty()) {
-      report.unchecked("The one-table setup", monitor.failure());
-    }
-    // If the database also has an inbox, report the findings of a one-table outbox only as advice.
-    // This keeps the exit code compatible with earlier releases, which overlooked the outbox in
-    // such a database and exited with 0.
-    boolean isAdvice = context.store().inbox().isInstalled();
-    for (Finding found : monitor.beyond(oneTable, List.of())) {
-      if (isAdvice) {
-        report.adviseOfAlert(found);
-      } else {
-        report.add(found);
-      }
-    }
-    StoreChecks.run(
-        new PostgresAdmin(database),
-        found -> {
-          if (oneTable.isEmpty() || !found.rule().equals("not-installed")) {
-            report.add(found);
-          }
-        });
-    if (!oneTable.isEmpty()) {
-      report.omitTrends();
-    }
   }
 
   private void withoutRelay(List<Outbox> outboxes) throws Exception {

@@ -3,14 +3,10 @@ package org.outboxconnect.operations.internal.status;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.outboxconnect.contract.internal.TerminalText;
-import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.OutboxSample;
-import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Context;
 import org.outboxconnect.operations.internal.cli.ExitCode;
@@ -21,7 +17,6 @@ import org.outboxconnect.operations.internal.server.MonitorView;
 import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.OutboxOption;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
-import org.outboxconnect.operations.internal.server.Readers;
 import org.outboxconnect.operations.internal.server.Registry;
 import org.outboxconnect.operations.internal.server.StandbySlots;
 import org.outboxconnect.storeadmin.Finding;
@@ -80,8 +75,6 @@ public final class StatusCommand extends Subcommand {
 
   private final StatusReport report = new StatusReport();
   private boolean isEmbeddedOnly = true;
-  private @Nullable List<Connector> cluster;
-  private @Nullable CommandException connectFailure;
 
   @Override
   protected ExitCode run(Context context) throws SQLException {
@@ -129,6 +122,7 @@ public final class StatusCommand extends Subcommand {
     database.limitLockWaits(MAX_LOCK_WAIT);
     StoreAdmin store = context.store();
     report.addInbox(store.inbox());
+    ConnectorStates connectors = new ConnectorStates(context, report);
     StatusReport.Causes standbys =
         (outbox, found) ->
             new StandbySlots(database, Registry.get(database, outbox)).explain(found);
@@ -138,19 +132,22 @@ public final class StatusCommand extends Subcommand {
     MonitorView monitor = mayBeOneTable ? pollForOneTable(context) : poll(context, List.of());
     List<OutboxSample> oneTable = mayBeOneTable ? monitor.oneTableOutboxes() : List.of();
     for (OutboxSample outbox : oneTable) {
-      report.addOneTable(MonitorView.name(outbox), connectors(context, outbox));
+      report.addOneTable(MonitorView.name(outbox), connectors.of(outbox));
       isEmbeddedOnly = false;
     }
     if (homes.size() < 2 && oneTable.isEmpty()) {
       report.addOutboxes(
-          selected.allBesideInbox(store), limit, outbox -> inspect(context, outbox), standbys);
+          selected.allBesideInbox(store),
+          limit,
+          outbox -> inspect(context, outbox, connectors),
+          standbys);
     }
     for (String home : homes.size() < 2 ? List.<String>of() : homes) {
       if (database.holds(MAY_READ, home)) {
         database.prefer(home);
         report.schema = home;
         report.addOutboxes(
-            selected.all(store), limit, outbox -> inspect(context, outbox), standbys);
+            selected.all(store), limit, outbox -> inspect(context, outbox, connectors), standbys);
       } else {
         context
             .output()
@@ -172,6 +169,7 @@ public final class StatusCommand extends Subcommand {
     }
     String unchecked =
         context.hasConnect() || isEmbeddedOnly ? "" : " Add --connect to check the connectors too.";
+    CommandException connectFailure = connectors.failure();
     ExitCode code = report.print(context.output(), connectFailure == null ? unchecked : null);
     if (connectFailure != null) {
       throw connectFailure;
@@ -213,7 +211,8 @@ public final class StatusCommand extends Subcommand {
    * Adds an outbox's safety copies and backlog to the report. Returns its connectors, each with its
    * state.
    */
-  private List<String> inspect(Context context, String table) throws SQLException {
+  private List<String> inspect(Context context, String table, ConnectorStates connectors)
+      throws SQLException {
     Outbox outbox = Registry.get(context.database(), table);
     isEmbeddedOnly &= outbox.hasEmbeddedRelay(context.database());
     if (context.database().holds(MAY_SEE_COPIES)) {
@@ -235,99 +234,6 @@ public final class StatusCommand extends Subcommand {
               table)
           .forEach(report::addBacklog);
     }
-    return context.hasConnect() ? connectors(context, outbox) : List.of();
-  }
-
-  /**
-   * Reads the connectors once. A failure to reach Connect is kept until the end, so that a worker
-   * that does not answer does not prevent the report on the database.
-   */
-  private void readCluster(Context context) {
-    try {
-      if (cluster == null && connectFailure == null) {
-        cluster = context.selectedConnectors();
-      }
-    } catch (CommandException failure) {
-      if (failure.exitCode() == ExitCode.USAGE) {
-        throw failure;
-      }
-      connectFailure = failure;
-    }
-  }
-
-  /** Returns the connectors that may read the slot of a one-table setup, each with its state. */
-  private List<String> connectors(Context context, OutboxSample outbox) {
-    if (!context.hasConnect()) {
-      return List.of();
-    }
-    readCluster(context);
-    if (cluster == null) {
-      return List.of("(UNKNOWN)");
-    }
-    String database = context.database().url().database();
-    List<Connector> readers =
-        cluster.stream()
-            .filter(
-                each -> each.model().readsSlot() && outbox.slots().stream().anyMatch(each::mayRead))
-            .filter(each -> ConnectorModel.mayEqual(each.model().database(), database))
-            .toList();
-    for (Connector each : readers) {
-      if (!each.state().equals("RUNNING")) {
-        report.advise(
-            new Finding(
-                true,
-                FindingKind.CONNECTOR_STOPPED.rule(),
-                MonitorView.name(outbox),
-                "Connector %s is %s".formatted(each.name(), each.state()),
-                "Events wait",
-                "run `outboxctl doctor`"));
-      }
-    }
-    return withStates(readers);
-  }
-
-  /** Returns an outbox's connectors, each with its state. */
-  private List<String> connectors(Context context, Outbox outbox) throws SQLException {
-    readCluster(context);
-    if (cluster == null) {
-      return List.of("(UNKNOWN)");
-    }
-    Readers readers =
-        Readers.of(context, outbox, cluster, any -> false)
-            .filter(each -> each.model().isPolling() || outbox.usesSlot());
-    List<Connector> connectors = new ArrayList<>(readers.confirmed());
-    if (readers.agreesWith(context.database(), outbox)) {
-      connectors.addAll(readers.unconfirmed());
-      context.output().warning(readers.doubt() + ". If it does, add --connector.");
-    } else if (connectors.isEmpty() && outbox.hasEmbeddedRelay(context.database())) {
-      return List.of();
-    } else if (connectors.isEmpty() && !readers.unconfirmed().isEmpty()) {
-      report.note(
-          outbox.table(),
-          "no connector is known to relay it. " + readers.doubt(),
-          "if one does, name it with --connector");
-    } else if (connectors.isEmpty()) {
-      report.note(
-          outbox.table(),
-          "no connector relays it",
-          "run `outboxctl install --outbox %s%s`%s"
-              .formatted(
-                  TerminalText.shellWord(outbox.table()),
-                  outbox.nameOption(),
-                  Outbox.SAME_OPTIONS));
-    }
-    for (Connector each : connectors) {
-      if (!each.state().equals("RUNNING")) {
-        report.note(
-            outbox.table(),
-            "connector %s is %s".formatted(each.name(), each.state()),
-            "run `outboxctl doctor`");
-      }
-    }
-    return withStates(connectors);
-  }
-
-  private static List<String> withStates(List<Connector> connectors) {
-    return connectors.stream().map(each -> "%s (%s)".formatted(each.name(), each.state())).toList();
+    return connectors.of(outbox);
   }
 }

@@ -1,0 +1,69 @@
+package org.outboxconnect.operations.internal.doctor;
+
+import java.sql.SQLException;
+import java.util.List;
+import org.outboxconnect.operations.internal.cli.CommandException;
+import org.outboxconnect.operations.internal.cli.Context;
+import org.outboxconnect.operations.internal.server.Connector;
+import org.outboxconnect.operations.internal.server.MonitorView;
+import org.outboxconnect.operations.internal.server.PostgresDatabase;
+import org.outboxconnect.schema.internal.admin.PostgresAdmin;
+import org.outboxconnect.storeadmin.Finding;
+
+/**
+ * Checks a PostgreSQL database that lacks the table {@code outbox_registry}. It can have a very old
+ * outbox, the one-table setup, only an inbox, or nothing of ours.
+ */
+record NoRegistryChecks(Context context, PostgresDatabase database, Report report) {
+
+  void run() throws SQLException {
+    if (database.locate("outbox_marks").isPresent()) {
+      report.error(
+          "schema-outdated",
+          database.url().database(),
+          "The outbox migrations are older than this version",
+          "Nothing checks that writers, slot and connector agree, and OutboxCdcSource cannot run",
+          "run `outboxctl install`");
+      return;
+    }
+    MonitorView monitor = MonitorView.of(context, connectorsIfReachable());
+    monitor.tablesWithoutSlot().forEach(text -> report.advise("not-installed", text));
+    List<String> oneTable = monitor.oneTableOutboxes().stream().map(MonitorView::name).toList();
+    if (!monitor.failure().isEmpty()) {
+      report.unchecked("The one-table setup", monitor.failure());
+    }
+    // If the database also has an inbox, report the findings of a one-table outbox only as advice.
+    // This keeps the exit code compatible with earlier releases, which overlooked the outbox in
+    // such a database and exited with 0.
+    boolean isAdvice = context.store().inbox().isInstalled();
+    for (Finding found : monitor.beyond(oneTable, List.of())) {
+      if (isAdvice) {
+        report.adviseOfAlert(found);
+      } else {
+        report.add(found);
+      }
+    }
+    StoreChecks.run(
+        new PostgresAdmin(database),
+        found -> {
+          if (oneTable.isEmpty() || !found.rule().equals("not-installed")) {
+            report.add(found);
+          }
+        });
+    if (!oneTable.isEmpty()) {
+      report.omitTrends();
+    }
+  }
+
+  /**
+   * Returns the selected connectors, or an empty list if the request to Kafka Connect fails. Doctor
+   * reports that failure later, when it checks Kafka Connect.
+   */
+  private List<Connector> connectorsIfReachable() {
+    try {
+      return context.hasConnect() ? context.selectedConnectors() : List.of();
+    } catch (CommandException reportedLater) {
+      return List.of();
+    }
+  }
+}
