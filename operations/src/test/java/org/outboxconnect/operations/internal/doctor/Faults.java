@@ -183,7 +183,7 @@ final class Faults {
         fault(
             "stalled relay",
             "relay-delayed",
-            "1h behind\"", // without the older error
+            "60 min: the connector is paused, blocked or too slow\"", // without the older error
             sql(
                 "SELECT outbox_set_relay('cdc')",
                 "UPDATE outbox_registry SET relay_since = now() - interval '1 hour', publish_error = 'older', publish_error_at = now() - interval '1 day'")),

@@ -37,37 +37,36 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     Duration age = Objects.requireNonNullElse(status.maxEventAge(), Duration.ZERO);
     Severity severity = new Delay(age, false).severity(limits).atLeast(Severity.WARNING);
     String count = events(parked.count(), parked.estimated());
+    String cause =
+        parked.oldestId().isEmpty()
+            ? "Some events are not being published, and later events of their aggregates may wait behind them: the relay parked "
+                + count
+            : "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
+                .formatted(parked.oldestId(), parked.reason(), count);
+    return Optional.of(new Diagnosis(EVENTS_PARKED, severity, cause, repairs(parked.oldestId())));
+  }
+
+  /** Returns the actions for a parked event, whose ID is empty if this role may not read it. */
+  private List<String> repairs(String id) {
     String list =
-        "If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself. To see all parked events: "
-            + commands.outboxctl("parked list", status);
-    if (parked.oldestId().isEmpty()) {
-      return Optional.of(
-          Diagnosis.of(
-              EVENTS_PARKED,
-              severity,
-              "Some events are not being published, and later events of their aggregates may wait behind them: the relay parked "
-                  + count,
-              "Fix the cause, then retry or discard them",
-              list));
+        "List all parked events with %s. If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself"
+            .formatted(commands.outboxctl("parked list", status));
+    String discard = "Or discard it, so that it is never published: ";
+    if (id.isEmpty()) {
+      return List.of(list, "Otherwise fix the cause, then retry or discard them");
+    } else if (status.home().isEmpty()) {
+      return List.of(
+          list,
+          "Otherwise fix the cause, then retry the event: "
+              + commands.outboxctl("parked retry " + shellWord(id), status),
+          discard + commands.outboxctl("parked discard " + shellWord(id), status));
     }
-    return Optional.of(
-        Diagnosis.of(
-            EVENTS_PARKED,
-            severity,
-            "Event %s is not being published, and later events of its aggregate may wait behind it: the relay parked it (%s; %s parked in all)"
-                .formatted(parked.oldestId(), parked.reason(), count),
-            status.home().isEmpty()
-                ? "Fix the cause, then retry it: "
-                    + commands.outboxctl("parked retry " + shellWord(parked.oldestId()), status)
-                : "Fix the cause, then retry it as "
-                    + housekeeper()
-                    + ": "
-                    + call("outbox_release", "'{%s}', ".formatted(parked.oldestId())),
-            "Or discard it, so that it is never published: "
-                + (status.home().isEmpty()
-                    ? commands.outboxctl("parked discard " + shellWord(parked.oldestId()), status)
-                    : call("outbox_discard", "'{%s}', ".formatted(parked.oldestId()))),
-            list));
+    String ids = "'{%s}', ".formatted(id);
+    return List.of(
+        "Fix the cause, then retry it as %s: %s"
+            .formatted(housekeeper(), call("outbox_release", ids)),
+        discard + call("outbox_discard", ids),
+        list);
   }
 
   /**
