@@ -26,6 +26,7 @@ import org.outboxconnect.client.OutboxEvent;
 import org.outboxconnect.client.OutboxException;
 import org.outboxconnect.client.UnusableConnectionException;
 import org.outboxconnect.client.consumer.DeadLetters;
+import org.outboxconnect.client.consumer.TransactionPer;
 import org.outboxconnect.it.cdc.TopicReader;
 import org.outboxconnect.relay.OutboxRelay;
 import org.outboxconnect.sql.internal.Sql;
@@ -149,6 +150,7 @@ abstract class MySqlFamilyIT extends AnySqlDatabaseIT {
     try (AutoCloseable consumer =
         start(
             consumer()
+                .transactionPer(TransactionPer.BATCH)
                 .handler(
                     (connection, message) -> {
                       TestDatabase.run(connection, "CREATE TABLE IF NOT EXISTS scratch (n INT)");
