@@ -65,8 +65,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     return List.of(
         "Fix the cause, then retry it as %s: %s"
             .formatted(housekeeper(), call("outbox_release", ids)),
-        discard + call("outbox_discard", ids),
-        list);
+        discard + call("outbox_discard", ids));
   }
 
   /**
