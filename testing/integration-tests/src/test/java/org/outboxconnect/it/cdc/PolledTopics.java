@@ -65,11 +65,18 @@ final class PolledTopics implements AutoCloseable {
       append(aggregate, 1);
     }
     List<ConsumerRecord<byte[], byte[]>> records = ofAffected.await(AGGREGATES.size());
-    stalled = new TopicPartition(affected + ".events", records.get(0).partition());
+    // If an SMT has changed the keys, stall a partition that an aggregate's ID does not lead to.
+    int partition =
+        records.stream()
+            .filter(record -> record.partition() != partitionOf(aggregateOf(record)))
+            .findFirst()
+            .orElse(records.get(0))
+            .partition();
+    stalled = new TopicPartition(affected + ".events", partition);
     stalledAggregates =
         records.stream()
             .filter(record -> record.partition() == stalled.partition())
-            .map(record -> AGGREGATES.get(Parking.number(record) - 1))
+            .map(PolledTopics::aggregateOf)
             .toList();
     FirstBroker.leadOnly(admin, Set.of(stalled));
     append(stalledAggregates.get(0), 1);
@@ -83,7 +90,15 @@ final class PolledTopics implements AutoCloseable {
   }
 
   boolean isKeyOfStalledPartition(String key) {
-    return Utils.toPositive(Utils.murmur2(key.getBytes(UTF_8))) % PARTITIONS == stalled.partition();
+    return partitionOf(key) == stalled.partition();
+  }
+
+  private static int partitionOf(String key) {
+    return Utils.toPositive(Utils.murmur2(key.getBytes(UTF_8))) % PARTITIONS;
+  }
+
+  private static String aggregateOf(ConsumerRecord<byte[], byte[]> firstEvent) {
+    return AGGREGATES.get(Parking.number(firstEvent) - 1);
   }
 
   void takePartitionOffline() {
