@@ -14,19 +14,27 @@ import org.postgresql.plugin.AuthenticationRequestType;
 /** A user's authentication plugin and socket factory. Both need the property {@code tokenFile}. */
 public final class FileTokens extends SocketFactory implements AuthenticationPlugin {
 
-  private final Path file;
+  private static final ThreadLocal<Boolean> HAS_CREATED_SOCKET =
+      ThreadLocal.withInitial(() -> false);
 
-  /** With the property {@code ownSockets}, it fails if another factory has replaced it. */
+  private final Path file;
+  private final boolean needsOwnSockets;
+
+  /**
+   * With the property {@code ownSockets}, a login fails unless this class has created its socket.
+   */
   public FileTokens(Properties properties) {
     file = Path.of(properties.getProperty("tokenFile"));
-    if (properties.getProperty("ownSockets") != null
-        && !FileTokens.class.getName().equals(properties.getProperty("socketFactory"))) {
-      throw new IllegalStateException("The socket factory was replaced");
-    }
+    needsOwnSockets = properties.getProperty("ownSockets") != null;
   }
 
   @Override
   public char[] getPassword(AuthenticationRequestType type) {
+    boolean hasCreatedSocket = HAS_CREATED_SOCKET.get();
+    HAS_CREATED_SOCKET.remove();
+    if (needsOwnSockets && !hasCreatedSocket) {
+      throw new IllegalStateException("The socket factory was replaced");
+    }
     try {
       return Files.readString(file).toCharArray();
     } catch (IOException e) {
@@ -36,6 +44,7 @@ public final class FileTokens extends SocketFactory implements AuthenticationPlu
 
   @Override
   public Socket createSocket() {
+    HAS_CREATED_SOCKET.set(true);
     return new Socket();
   }
 
