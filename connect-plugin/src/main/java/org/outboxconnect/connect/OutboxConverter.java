@@ -48,9 +48,8 @@ public final class OutboxConverter implements Converter, Versioned {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }
     byte[] bytes = convertValue(topic, headers, schema, value);
-    WriterTrace.enter(
-        headers); // Done here because the value converter is the last plugin before the producer
-    // sends.
+    // Done here because the value converter is the last plugin before the producer sends.
+    WriterTrace.enter(headers);
     return bytes;
   }
 

@@ -243,9 +243,9 @@ public final class PollingOutboxTask extends SourceTask {
     }
     started.stop();
     if (idleMarker.hasFailed()) {
-      closeEngine(); // Marking has already failed for some events, so mark no more. If later events
-      // were marked, only the earlier ones would be sent again, after those later
-      // events.
+      // Marking has already failed for some events, so mark no more. If later events were marked,
+      // only the earlier ones would be sent again, after those later events.
+      closeEngine();
     } else if (engine != null) {
       try {
         engine.finish(!started.hasGivenUp());

@@ -29,8 +29,9 @@ final class CallerTransaction {
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
     if (!Backend.of(connection).abortsTransactions()) {
-      return; // Skip the remaining checks outside PostgreSQL. MySQL's driver would query the server
-      // for isReadOnly, and a read-only server refuses the insert anyway.
+      // Skip the remaining checks outside PostgreSQL. MySQL's driver would query the server for
+      // isReadOnly, and a read-only server refuses the insert anyway.
+      return;
     }
     if (connection.isReadOnly()) {
       throw refused(what, "is read-only", READ_ONLY_HINT);

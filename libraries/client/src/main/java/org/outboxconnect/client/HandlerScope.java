@@ -103,9 +103,9 @@ final class HandlerScope {
       savepoint.rollBack();
       savepoint.release();
     } catch (SQLException e) {
-      failure.addSuppressed(
-          e); // The rollback to the savepoint has failed, because the connection broke or the
-      // handler has ended the transaction.
+      // The rollback to the savepoint has failed, because the connection broke or the handler has
+      // ended the transaction.
+      failure.addSuppressed(e);
       rollBackUnlessAborted(failure);
     }
   }

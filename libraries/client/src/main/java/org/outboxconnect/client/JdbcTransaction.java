@@ -32,9 +32,9 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      SqlRefusal.rollBack(
-          connection); // This connection belongs to an inbox handler. The inbox notices the
-      // rollback, and counts a failed attempt to apply the message.
+      // This connection belongs to an inbox handler. The inbox notices the rollback, and counts a
+      // failed attempt to apply the message.
+      SqlRefusal.rollBack(connection);
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()
         && !SqlRefusal.abort(connection)) {

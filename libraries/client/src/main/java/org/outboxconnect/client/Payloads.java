@@ -82,9 +82,9 @@ final class Payloads {
           "make the serializer return bytes; to publish a null value, call tombstone()",
           null);
     }
-    return bytes
-        .clone(); // Copy the array, because it may be the caller's payload itself, or a buffer that
-    // the serializer reuses.
+    // Copy the array, because it may be the caller's payload itself, or a buffer that the
+    // serializer reuses.
+    return bytes.clone();
   }
 
   /**

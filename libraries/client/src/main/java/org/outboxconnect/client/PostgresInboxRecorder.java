@@ -83,12 +83,9 @@ final class PostgresInboxRecorder implements InboxRecorder {
     ManagedSavepoint savepoint = ManagedSavepoint.set(connection);
     try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
       statement.setString(1, consumer);
-      statement.setObject(
-          2,
-          new UUID(
-              messageId.getMostSignificantBits(),
-              random)); // Keeping the high bits of the ID puts the row in the message's partition,
-      // if the inbox is partitioned.
+      // Keeping the high bits of the ID puts the row in the message's partition, if the inbox is
+      // partitioned.
+      statement.setObject(2, new UUID(messageId.getMostSignificantBits(), random));
       statement.executeUpdate();
     }
     savepoint.rollBack();
@@ -102,10 +99,9 @@ final class PostgresInboxRecorder implements InboxRecorder {
     if (ids.isEmpty()) {
       return List.of();
     }
-    Set<UUID> fresh =
-        new LinkedHashSet<>(
-            ids); // Keep the order of the IDs. They are mostly sorted already, which makes the
-    // server's work cheaper.
+    // Keep the order of the IDs. They are mostly sorted already, which makes the server's work
+    // cheaper.
+    Set<UUID> fresh = new LinkedHashSet<>(ids);
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
       statement.setString(1, consumer);
       statement.setArray(2, connection.createArrayOf("uuid", fresh.toArray()));
@@ -115,10 +111,9 @@ final class PostgresInboxRecorder implements InboxRecorder {
         if (duplicates.length == 0) {
           checks.verify(connection, row, what);
         } else {
-          checks.check(
-              connection,
-              what); // Check the table's indexes, because inbox_record reports a conflict on any
-          // unique index as a duplicate.
+          // Check the table's indexes, because inbox_record reports a conflict on any unique index
+          // as a duplicate.
+          checks.check(connection, what);
         }
         for (Object duplicate : duplicates) {
           fresh.remove((UUID) duplicate);

@@ -82,9 +82,9 @@ public final class ConnectorCheck {
   }
 
   private static void checkRelay(Setup setup) {
-    ChainRules.check(
-        setup); // This check also adds the default settings of the SMT OutboxGuard to the setup. It
-    // runs first, because later rules read them.
+    // This check also adds the default settings of the SMT OutboxGuard to the setup. It runs first,
+    // because later rules read them.
+    ChainRules.check(setup);
     RouterRules.check(setup);
     if (setup.kind != Kind.POLLING) {
       FilterRules.check(setup);

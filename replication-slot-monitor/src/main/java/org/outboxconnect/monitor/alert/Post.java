@@ -63,9 +63,8 @@ final class Post {
     } catch (ExecutionException failed) {
       return failed(failed.getCause() == null ? failed : failed.getCause());
     } catch (RuntimeException | TimeoutException failed) {
-      return failed(
-          failed); // Only the class name is reported, because the exception's message may quote the
-      // secret URL.
+      // Only the class name is reported, because the exception's message may quote the secret URL.
+      return failed(failed);
     }
   }
 

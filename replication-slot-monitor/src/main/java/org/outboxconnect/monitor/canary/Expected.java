@@ -29,9 +29,8 @@ final class Expected {
       oldest = written;
     }
     if (messages.size() == MOST) {
-      messages
-          .removeFirst(); // The field oldest is unchanged, so the dropped message still counts as
-      // waiting.
+      // The field oldest is unchanged, so the dropped message still counts as waiting.
+      messages.removeFirst();
     }
     messages.addLast(new Message(text, written));
   }

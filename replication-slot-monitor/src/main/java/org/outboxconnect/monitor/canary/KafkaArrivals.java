@@ -73,12 +73,8 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
     consumer.assign(partitions);
     consumer.seekToEnd(partitions);
-    partitions.forEach(
-        partition ->
-            consumer.position(
-                partition,
-                PATIENCE)); // seekToEnd is lazy. This call resolves the offsets, and throws if it
-    // cannot.
+    // seekToEnd is lazy. This call resolves the offsets, and throws if it cannot.
+    partitions.forEach(partition -> consumer.position(partition, PATIENCE));
     arrivals.connected();
     while (!arrivals.isClosed(Duration.ZERO)) {
       consumer.poll(POLL).forEach(this::see);

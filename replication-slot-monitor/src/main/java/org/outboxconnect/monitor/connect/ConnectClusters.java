@@ -37,8 +37,8 @@ public final class ConnectClusters implements AutoCloseable {
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
             new ThreadPoolExecutor
-                .DiscardPolicy()); // Drops the tasks that the HttpClient still submits shortly
-    // after close().
+                // Drops the tasks that the HttpClient still submits shortly after close().
+                .DiscardPolicy());
     if (configs.isEmpty()) { // create no HttpClient, because it would start a thread at once
       this.clusters = List.of();
     } else {

@@ -74,8 +74,8 @@ record ConnectorSettings(ConnectorModel model) {
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
         // Take the LSN of the newest commit or, before the first commit, of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
-        .filter(lsn -> lsn > 0) // 0 is not a WAL position. OutboxCdcSource stores it for its first
-        // fallback rows.
+        // 0 is not a WAL position. OutboxCdcSource stores it for its first fallback rows.
+        .filter(lsn -> lsn > 0)
         .findFirst()
         .map(Lsn::new);
   }

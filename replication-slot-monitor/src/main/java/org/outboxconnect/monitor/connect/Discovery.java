@@ -54,8 +54,9 @@ record Discovery(
     Set<String> otherAddress = new TreeSet<>();
     for (ServerConfig server : cluster.discoverFor()) {
       if (server.access().isStore()) {
-        continue; // This database is not PostgreSQL. Its connectors hide their database URL, so
-        // they cannot be discovered, and the operator must list them.
+        // This database is not PostgreSQL. Its connectors hide their database URL, so they cannot
+        // be discovered, and the operator must list them.
+        continue;
       }
       DatabaseUrl url = new DatabaseUrl(server.access().url(), server.access().user(), Map.of());
       for (String name : listing.fields().keySet()) {

@@ -41,9 +41,9 @@ record Family(
 
   MetricFamilyDescriptor descriptor() {
     LinkedHashSet<String> declared = new LinkedHashSet<>(labels);
-    declared.remove(
-        name); // A state set keeps its state in a label that is named after the metric. The
-    // Prometheus client adds that label itself.
+    // A state set keeps its state in a label that is named after the metric. The Prometheus client
+    // adds that label itself.
+    declared.remove(name);
     return MetricFamilyDescriptor.of(type, metadata(), declared);
   }
 

@@ -73,9 +73,9 @@ final class HistoryFolder implements AutoCloseable {
       Files.createDirectories(folder);
       tryOut(folder);
       for (Path one : made) {
-        Files.delete(
-            one); // If it stayed, the directory would belong to the user who runs this check
-        // instead of the monitor's user.
+        // If it stayed, the directory would belong to the user who runs this check instead of the
+        // monitor's user.
+        Files.delete(one);
       }
     } catch (IOException | SecurityException refused) {
       throw unwritable(folder, refused);

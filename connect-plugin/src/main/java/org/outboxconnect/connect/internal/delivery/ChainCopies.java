@@ -102,10 +102,9 @@ final class ChainCopies implements ChainProbe {
     }
     try {
       var result = new AtomicReference<>(Diagnosis.UNKNOWN);
-      SourceRecord unchanged =
-          RecordCopies.of(
-              record); // Give the probe a copy of the record, because a probe that hangs could
-      // still use the record after this call has returned.
+      // Give the probe a copy of the record, because a probe that hangs could still use the
+      // record after this call has returned.
+      SourceRecord unchanged = RecordCopies.of(record);
       idleThread()
           .ifPresent(
               thread -> thread.runAndWait(copy -> tryOn(copy, unchanged, result::set), MAX_MILLIS));

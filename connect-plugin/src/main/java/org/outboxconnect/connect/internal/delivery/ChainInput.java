@@ -30,8 +30,9 @@ final class ChainInput {
   void remember(SourceRecord record) {
     Taken taken = last;
     if (taken != null && taken.record == record) {
-      restore(); // Connect takes a record again if it could not create the record's topic. Undo the
-      // changes from the SMTs' first run.
+      // Connect takes a record again if it could not create the record's topic. Undo the changes
+      // from the SMTs' first run.
+      restore();
     } else if (hasForeignSmts) {
       last = new Taken(record, RecordCopies.of(record));
     }

@@ -244,18 +244,17 @@ public final class Delivery {
             .formatted(inspector.eventId(record), inspector.topic(record));
     LOG.warn(cause);
     reports().error(cause);
-    reports()
-        .write(); // Write the error at once, because outboxctl must see it before it sees the next
-    // heartbeat.
+    // Write the error at once, because outboxctl must see it before it sees the next heartbeat.
+    reports().write();
     return false;
   }
 
   /** The records that Connect is to send next, which may be none. */
   @SuppressWarnings("try") // The resource is never referenced, because it only has to be closed.
   public List<SourceRecord> poll() throws InterruptedException {
-    WriterTrace
-        .leave(); // If Connect has interrupted the last batch, the trace context of its last event
-    // is still current on this thread. End that context.
+    // If Connect has interrupted the last batch, the trace context of its last event is still
+    // current on this thread. End that context.
+    WriterTrace.leave();
     try (Scope untraced = JavaAgent.untraced()) {
       return nextRecords();
     }

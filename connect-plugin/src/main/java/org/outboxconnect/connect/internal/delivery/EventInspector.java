@@ -59,9 +59,8 @@ public interface EventInspector {
   /** The length of bytes, or of a string in UTF-8; 0 for anything else. */
   static long sizeOf(@Nullable Object value) {
     if (value instanceof String text) {
-      return text.getBytes(StandardCharsets.UTF_8)
-          .length; // Encoding is faster than counting in a loop, because the JDK vectorizes
-      // getBytes.
+      // Encoding is faster than counting in a loop, because the JDK vectorizes getBytes.
+      return text.getBytes(StandardCharsets.UTF_8).length;
     }
     if (value instanceof ByteBuffer buffer) {
       return buffer.remaining();

@@ -137,10 +137,8 @@ public final class ProducerLink implements AutoCloseable {
       refused = null;
       return Refusal.of(LAST_ERROR.get());
     }
-    Refusal refusal =
-        new Refusal(
-            false); // If an SMT has dropped the record, no error follows, and this refusal stays
-    // unexplained.
+    // If an SMT has dropped the record, no error follows, and this refusal stays unexplained.
+    Refusal refusal = new Refusal(false);
     unexplained = new Unexplained(Thread.currentThread(), refusal);
     return refusal;
   }

@@ -119,11 +119,9 @@ final class StallMeter {
     inProducer = new Wait();
     steady = new Wait();
     isSlow = false;
-    probe =
-        probe == null || probe.isDone()
-            ? null
-            : probe; // Forget a finished test request to Kafka, because its answer would be
-    // outdated at the next stall.
+    // Forget a finished test request to Kafka, because its answer would be outdated at the
+    // next stall.
+    probe = probe == null || probe.isDone() ? null : probe;
     splitsBefore = worker.metrics.batchSplits();
     return Double.isNaN(splitsBefore)
         ? new Observation.MetricsMissing(healthy.seconds())
@@ -173,10 +171,9 @@ final class StallMeter {
     boolean hasAnswered = last != null && !last.isCompletedExceptionally();
     if (hasAnswered) {
       Set<String> names = new HashSet<>(inFlight);
-      names.addAll(
-          faultsIn(before)
-              .keySet()); // Ask again about the topics that were faulty, even if they have no
-      // record in flight at the moment.
+      // Ask again about the topics that were faulty, even if they have no record in flight at the
+      // moment.
+      names.addAll(faultsIn(before).keySet());
       if (blockedIn != null) {
         names.add(blockedIn);
       }

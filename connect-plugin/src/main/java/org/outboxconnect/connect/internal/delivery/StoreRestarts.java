@@ -104,12 +104,9 @@ public final class StoreRestarts implements AutoCloseable {
    */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();
-    RestartRequest standing =
-        RestartRequest.parse(
-            request
-                .standing()
-                .text()); // Convert the request to text and back, so that it equals the request
-    // that is later read from the store.
+    // Convert the request to text and back, so that it equals the request that is later read
+    // from the store.
+    RestartRequest standing = RestartRequest.parse(request.standing().text());
     AtomicBoolean isPosted = new AtomicBoolean();
     resend(
         Resending.ofRequest(Ticker.SYSTEM),
@@ -122,10 +119,9 @@ public final class StoreRestarts implements AutoCloseable {
       String message = lastMessage();
       RestartRequest stored = RestartRequest.parse(message);
       if (stored.atMillis() >= request.atMillis()) {
-        return !stored.equals(
-            request); // If the store still has this request, keep waiting. If it has a different
-        // request that is at least as new, stop, because that request restarts all
-        // tasks too.
+        // If the store still has this request, keep waiting. If it has a different request that is
+        // at least as new, stop, because that request restarts all tasks too.
+        return !stored.equals(request);
       } else if (RestartAnswer.parse(message).filter(each -> each.follows(request)).isPresent()) {
         return true;
       }

@@ -261,10 +261,9 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicFacts ask(String topic) {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
-      returns
-          .incrementAndGet(); // The cleared topics are not refreshed any more. Signal a change, so
-      // that the task checks its held events and thereby asks about their
-      // topics again.
+      // The cleared topics are not refreshed any more. Signal a change, so that the task checks
+      // its held events and thereby asks about their topics again.
+      returns.incrementAndGet();
     }
     known.putIfAbsent(topic, unknown());
     if (ticker.nanos() - silentUntilNanos >= 0) {

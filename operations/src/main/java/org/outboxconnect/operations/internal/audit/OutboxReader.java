@@ -119,8 +119,8 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       }
     } finally {
       if (copy.isActive()) {
-        copy.cancelCopy(); // Cancel an unfinished COPY. While it is active, the rollback in read()
-        // would wait forever.
+        // Cancel an unfinished COPY. While it is active, the rollback in read() would wait forever.
+        copy.cancelCopy();
       }
     }
   }

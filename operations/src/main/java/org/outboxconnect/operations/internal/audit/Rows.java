@@ -69,11 +69,8 @@ final class Rows {
     highIds[size] = id.getMostSignificantBits();
     lowIds[size] = id.getLeastSignificantBits();
     positions[size] = position;
-    createdSeconds[size] =
-        (int)
-            Math.max(
-                0, createdSecond); // The cast may overflow, so createdMillis() reads this value as
-    // unsigned.
+    // The cast may overflow, so createdMillis() reads this value as unsigned.
+    createdSeconds[size] = (int) Math.max(0, createdSecond);
     aggregates[size] = aggregate;
     payloads[size] = content.payload();
     headers[size] = content.headers();

@@ -53,8 +53,9 @@ final class ConnectorFiles {
               .map(Map.Entry::getKey)
               .noneMatch(CONNECTOR_KEY.asMatchPredicate());
     } catch (JsonProcessingException invalid) {
-      return false; // Treat invalid JSON as a connector, so that ConnectorCheck reports the
-      // position of the error.
+      // Treat invalid JSON as a connector, so that ConnectorCheck reports the position of the
+      // error.
+      return false;
     }
   }
 

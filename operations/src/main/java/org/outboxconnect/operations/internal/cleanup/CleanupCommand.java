@@ -89,9 +89,8 @@ public final class CleanupCommand extends Subcommand {
       context.output().flush();
       Thread.sleep(interval.toMillis());
       try {
-        context
-            .disconnect(); // Use a new connection, because the old one may have been dropped during
-        // the sleep.
+        // Use a new connection, because the old one may have been dropped during the sleep.
+        context.disconnect();
         plan(context, retention).run();
       } catch (SQLException | RuntimeException failure) {
         context.output().error(Failures.explain(failure, context).toLine());

@@ -69,8 +69,9 @@ final class Advice {
         options.put("--connect", ConnectClient.withoutLogin(root.connect));
       }
     } catch (IllegalArgumentException | CommandException invalid) {
-      return Map.of(); // An address is invalid, so add no options. The running command reports the
-      // invalid address itself.
+      // An address is invalid, so add no options. The running command reports the invalid address
+      // itself.
+      return Map.of();
     }
     options.compute("--schema", (option, old) -> schema != null ? schema : schemaOfRun());
     options.compute("--connector", (option, old) -> root.connector);

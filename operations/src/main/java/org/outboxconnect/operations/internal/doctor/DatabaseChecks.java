@@ -77,9 +77,9 @@ final class DatabaseChecks {
     }
     new PostgresAdmin(database).requireOneOwner();
     HardeningChecks hardening = new HardeningChecks(database, report);
-    hardening
-        .systemViews(); // Check access to the system views first, because the other checks can fail
-    // if that access is missing.
+    // Check access to the system views first, because the other checks can fail if that access
+    // is missing.
+    hardening.systemViews();
     List<Outbox> outboxes = Registry.all(database);
     if (database
         .locate("outbox_bookmarks")

@@ -139,8 +139,9 @@ final class GrantChecks {
         if (warning instanceof PSQLWarning sent && sent.getServerErrorMessage() != null) {
           String revoke = String.valueOf(sent.getServerErrorMessage().getHint());
           if (!hasRoles && revoke.matches(ONLY_STATUS)) {
-            continue; // Accept a direct grant on outbox_read_status(). This installation has no
-            // group role outbox_monitor, so the monitor's login needs that grant.
+            // Accept a direct grant on outbox_read_status(). This installation has no group role
+            // outbox_monitor, so the monitor's login needs that grant.
+            continue;
           }
           // If the server suggests a REVOKE from PUBLIC, recommend outboxctl install instead. After
           // pg_restore --no-acl, PUBLIC may execute every function, and a REVOKE that lists them

@@ -172,8 +172,9 @@ record ProductionChecks(Context context, Report report) {
       try {
         members = answer.get().members().stream().map(MemberDescription::clientId).toList();
       } catch (ExecutionException hidden) {
-        continue; // Skip a group that cannot be described. If it is the group of this Connect
-        // cluster, the end of this method reports the number of workers as unchecked.
+        // Skip a group that cannot be described. If it is the group of this Connect cluster, the
+        // end of this method reports the number of workers as unchecked.
+        continue;
       }
       if (members.equals(List.of(client))) {
         report.warn(

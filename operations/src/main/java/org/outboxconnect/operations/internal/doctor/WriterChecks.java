@@ -29,9 +29,9 @@ record WriterChecks(PostgresDatabase database, Report report) {
 
   void run(List<Outbox> outboxes) throws SQLException {
     if (new PostgresAdmin(database).isOutdated()) {
-      return; // Skip the check for an outdated schema. The upgrade regenerates the write functions
-      // anyway. Also, an older generator always runs DDL, so the check would report every
-      // outbox.
+      // Skip the check for an outdated schema. The upgrade regenerates the write functions anyway.
+      // Also, an older generator always runs DDL, so the check would report every outbox.
+      return;
     }
     for (String outbox : outboxes.stream().map(Outbox::table).toList()) {
       try {

@@ -200,10 +200,9 @@ final class Deployment {
       password = rereadsSecret ? password : given;
       changes.put(PASSWORD, password);
     } else if (takesLeftoverSlot() && !ConnectorModel.isReference(user)) {
-      login.plan(
-          user,
-          null); // The connector remains from an installation whose schema was dropped. The new
-      // installation can have different group roles, so plan the login's grants again.
+      // The connector remains from an installation whose schema was dropped. The new installation
+      // can have different group roles, so plan the login's grants again.
+      login.plan(user, null);
     }
     current.settings().entrySet().stream()
         .filter(setting -> setting.getKey().matches("driver\\..*|database\\.ssl.*"))

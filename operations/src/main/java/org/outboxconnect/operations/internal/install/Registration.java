@@ -68,10 +68,9 @@ public final class Registration {
     if (lost.isEmpty()) {
       return;
     }
-    StringBuilder sql =
-        new StringBuilder(); // Register all outboxes in one transaction. A later run repairs only
-    // an empty registry, and would take a partly filled registry for
-    // complete.
+    // Register all outboxes in one transaction. A later run repairs only an empty registry, and
+    // would take a partly filled registry for complete.
+    StringBuilder sql = new StringBuilder();
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
       if (outbox.isPolled()) {

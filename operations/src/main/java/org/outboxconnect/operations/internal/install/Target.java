@@ -40,11 +40,9 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        requireSameNames(
-            options,
-            current); // This check is skipped if no connector can use the publication's name. In
-        // that case, install later stops and tells the user to replace the
-        // publication with outboxctl recover.
+        // This check is skipped if no connector can use the publication's name. In that case,
+        // install later stops and tells the user to replace the publication with outboxctl recover.
+        requireSameNames(options, current);
       }
       return new Target(current, relay, current, true);
     } else if (adoption.hasSlot()) {

@@ -76,8 +76,8 @@ public record Readers(List<Connector> confirmed, List<Connector> unconfirmed) {
       return outbox.table().equals(Installations.OWN_SCHEMA + ".outbox")
           && database.holds("SELECT count(*) <= 1 FROM pg_tables WHERE tablename = 'outbox_marks'");
     } catch (SQLException unknown) {
-      return false; // The connector stays unconfirmed. The command's next query reports the
-      // failure.
+      // The connector stays unconfirmed. The command's next query reports the failure.
+      return false;
     }
   }
 

@@ -112,10 +112,9 @@ public final class DeadLettersCommand {
             "Topic [%s] does not have the record".formatted(name),
             "check --topic and its retention");
       }
-      return found.get(
-          found.size()
-              - 1); // Take the last match. An earlier record with the same position dates from
-      // before its source topic was recreated.
+      // Take the last match. An earlier record with the same position dates from before its source
+      // topic was recreated.
+      return found.get(found.size() - 1);
     }
   }
 

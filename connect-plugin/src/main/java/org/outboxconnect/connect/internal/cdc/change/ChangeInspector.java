@@ -197,8 +197,9 @@ public final class ChangeInspector implements EventInspector {
     try {
       return name(connector.topicOf(route));
     } catch (IllegalArgumentException invalidRouter) {
-      return route; // The error can be ignored here, because the SMT EventRouter reports its own
-      // invalid settings.
+      // The error can be ignored here, because the SMT EventRouter reports its own invalid
+      // settings.
+      return route;
     }
   }
 

@@ -194,9 +194,9 @@ public final class Position extends AbstractMap<String, Object> {
     } else if (lsn != later.lsn) {
       return lsn < later.lsn;
     } else if (MESSAGE.equals(type)) {
-      return later
-          .hasMessage; // An offset from another release may lack this flag. The message is then
-      // sent again as a duplicate.
+      // An offset from another release may lack this flag. The message is then sent again as a
+      // duplicate.
+      return later.hasMessage;
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
     }

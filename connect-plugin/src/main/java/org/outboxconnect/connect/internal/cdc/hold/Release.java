@@ -169,10 +169,9 @@ final class Release {
         }
         hold = again;
       } catch (RuntimeException e) {
-        hold =
-            Decision.park(
-                e); // A held event can fail here, because its outbox table or the connector's
-        // settings may have changed since the event was stored.
+        // A held event can fail here, because its outbox table or the connector's settings may
+        // have changed since the event was stored.
+        hold = Decision.park(e);
       }
       parking.report(id, topic, hold);
     }
@@ -214,8 +213,9 @@ final class Release {
   void deletePage() throws SQLException {
     delete(inFlight);
     if (isRetry) {
-      table.forgetChanges(); // Treat the automatic retry like an operator's retry. That starts a
-      // pass, which sends the events that waited behind the retried event.
+      // Treat the automatic retry like an operator's retry. That starts a pass, which sends the
+      // events that waited behind the retried event.
+      table.forgetChanges();
     }
     endPassIfAtLastPage();
   }

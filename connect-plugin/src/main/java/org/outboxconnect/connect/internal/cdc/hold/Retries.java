@@ -96,9 +96,8 @@ final class Retries {
           ? Optional.of(new Release.Sent(sequence, change, parking.triage.topicOf(event)))
           : Optional.empty();
     } catch (RuntimeException changedTableOrSettings) {
-      return Optional
-          .empty(); // The event stays parked. The cause is reported when an operator retries the
-      // event.
+      // The event stays parked. The cause is reported when an operator retries the event.
+      return Optional.empty();
     }
   }
 }

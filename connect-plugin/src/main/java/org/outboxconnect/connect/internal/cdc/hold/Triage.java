@@ -178,9 +178,9 @@ public final class Triage {
     if (violation != null) {
       return Decision.park(violation);
     } else if (isTestEvent(event)) {
-      return Decision
-          .SEND; // A test event of outboxctl is never held for its topic. If the topic is
-      // unavailable, the task later skips the event and reports that.
+      // A test event of outboxctl is never held for its topic. If the topic is unavailable, the
+      // task later skips the event and reports that.
+      return Decision.SEND;
     }
     return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {
       case DENIED ->

@@ -73,9 +73,9 @@ public final class DatabaseCheck {
     if (server.equals("standby")) {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
-      CdcConnection.tryReplication(
-          config); // The role lacks the attribute REPLICATION, but managed services grant
-      // replication through membership in a role. So try to connect.
+      // The role lacks the attribute REPLICATION, but managed services grant replication through
+      // membership in a role. So try to connect.
+      CdcConnection.tryReplication(config);
     }
     DatabaseCheck findings = new DatabaseCheck();
     database.findInstallations();

@@ -176,9 +176,9 @@ final class PostgresProbes implements Probes {
           "Slot [%s] has skipped a probe of %s, so it may have skipped events. Writers store fallback rows until a probe arrives. [Hint: see possible_gap in outbox_status, and docs/operations/slot-recovery.md]"
               .formatted(config.slot(), lost));
     }
-    isRoundOpen =
-        false; // Close the round last, because the probes must be written before the next round
-    // takes its samples.
+    // Close the round last, because the probes must be written before the next round takes its
+    // samples.
+    isRoundOpen = false;
   }
 
   private void probeIfDue(String installation, Sample sample) throws SQLException {
@@ -210,12 +210,9 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {
-      reads.lsn =
-          Math.max(
-              reads.lsn,
-              sampledAtLsn); // The outbox cannot be probed, so assume that it has been read up to
-      // the sample. Without that, its retained rows would never be marked as
-      // published.
+      // The outbox cannot be probed, so assume that it has been read up to the sample. Without
+      // that, its retained rows would never be marked as published.
+      reads.lsn = Math.max(reads.lsn, sampledAtLsn);
       if (!reads.refusalLogged) {
         LOG.warn(
             "Cannot probe outbox [{}], because {}. If the slot skips its rows, that goes unnoticed.",

@@ -127,8 +127,9 @@ public final class FallbackRows {
     Map<Flag, SourceRecord> rows = store.read(table, due, position);
     inFlight.addAll(rows.keySet());
     if (sent.size() > MAX_REMEMBERED) {
-      sent.clear(); // Forgetting a sent row is safe. At worst, the row is sent again when it
-      // arrives through the slot.
+      // Forgetting a sent row is safe. At worst, the row is sent again when it arrives through the
+      // slot.
+      sent.clear();
     }
     rows.keySet().forEach(flag -> sent.put(flag.id(), flag));
     sentCommittedBefore = queriedAt.lsn();

@@ -109,8 +109,9 @@ public final class Merge {
 
   private boolean waitsForFallbackRows(SourceRecord change) throws SQLException {
     if (filter.isNew(change)) {
-      catalog.findInstallations(); // An unknown table may be an outbox in a newly migrated schema,
-      // which has its own registry and fallback rows.
+      // An unknown table may be an outbox in a newly migrated schema, which has its own registry
+      // and fallback rows.
+      catalog.findInstallations();
     }
     if (stream.isInherited()) {
       return false;

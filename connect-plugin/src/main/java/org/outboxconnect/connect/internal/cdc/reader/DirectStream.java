@@ -125,12 +125,12 @@ public final class DirectStream implements ChangeStream {
         .withSlotOption("proto_version", 1)
         .withSlotOption("publication_names", config.publication())
         .withSlotOption("messages", true)
-        .withStatusInterval(
-            24, TimeUnit.HOURS) // The interval is very long, because the driver also uses it as the
-        // socket's timeout. This class sends the status updates from its own timer.
-        .withAutomaticFlush(
-            false) // With automatic flushing, the driver would confirm positions whose events Kafka
-        // has not acknowledged.
+        // The interval is very long, because the driver also uses it as the socket's timeout. This
+        // class sends the status updates from its own timer.
+        .withStatusInterval(24, TimeUnit.HOURS)
+        // With automatic flushing, the driver would confirm positions whose events Kafka has not
+        // acknowledged.
+        .withAutomaticFlush(false)
         .start();
   }
 
@@ -207,8 +207,9 @@ public final class DirectStream implements ChangeStream {
     ByteBuffer message = stream.readPending();
     SQLException failure = failedStatus;
     if (message == null && failure != null) {
-      throw failure; // Report the failed status update. If the user has configured a socket
-      // factory, a read cannot tell a closed connection from an idle connection.
+      // Report the failed status update. If the user has configured a socket factory, a read cannot
+      // tell a closed connection from an idle connection.
+      throw failure;
     }
     return message == null && pace.pauseIfBusy() ? stream.readPending() : message;
   }

@@ -79,11 +79,9 @@ public final class FastPath {
         "poll.interval.ms",
         "1"); // Keep this sleep short. Even on the fast path, Debezium sleeps for this interval
     // after five empty reads.
-    settings.put(
-        "max.queue.size",
-        String.valueOf(
-            Integer.MAX_VALUE)); // Debezium's limits on its queue are turned off, because HandOver,
-    // which replaces that queue, enforces its own limits.
+    // Debezium's limits on its queue are turned off, because HandOver, which replaces that queue,
+    // enforces its own limits.
+    settings.put("max.queue.size", String.valueOf(Integer.MAX_VALUE));
     settings.put("max.queue.size.in.bytes", "0");
     return Class.forName(PACKAGE + "WakingTask")
         .asSubclass(SourceTask.class)

@@ -40,10 +40,9 @@ public final class Heartbeats {
 
   /** Notes an offset that Connect has stored, for a worker that reports no acknowledgments. */
   public void stored(Position offset) {
-    storedMicros.set(
-        offset.commitMicros()
-            - 1); // Use the time just before the commit, because the offset may cover only a part
-    // of its transaction.
+    // Use the time just before the commit, because the offset may cover only a part of its
+    // transaction.
+    storedMicros.set(offset.commitMicros() - 1);
   }
 
   /**

@@ -82,8 +82,9 @@ public final class Slot {
             config.slot(),
             PgOutput.lsnText(confirmed),
             e.getMessage());
-        return stored; // The unverified offset is safe to use, because it suppresses only changes
-        // of a transaction with the same ID and commit time.
+        // The unverified offset is safe to use, because it suppresses only changes of a transaction
+        // with the same ID and commit time.
+        return stored;
       }
       advanceTo(stored);
     } else if (stored.isFromDebezium()

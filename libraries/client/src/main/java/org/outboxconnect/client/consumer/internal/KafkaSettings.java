@@ -16,9 +16,9 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 public final class KafkaSettings {
 
   private static final int DEFAULT_MAX_POLL_INTERVAL_MS = 300_000;
-  private static final int MAX_REQUEST_BYTES =
-      32 << 20; // This is deliberately high, so that the brokers' limit decides how large a dead
-  // letter may be.
+  // This is deliberately high, so that the brokers' limit decides how large a dead letter may
+  // be.
+  private static final int MAX_REQUEST_BYTES = 32 << 20;
   private static final Duration MAX_GRACE_PERIOD = Duration.ofSeconds(30);
 
   /** Keys that a consumer without a group ignores or rejects. */

@@ -106,8 +106,9 @@ public final class RecordReader {
     try {
       formerlyChosen = idFunction.idOf(messageOf(raw, truncated));
     } catch (RuntimeException e) {
-      return null; // The ID function would have thrown in an earlier release too, so that release
-      // has not applied the record.
+      // The ID function would have thrown in an earlier release too, so that release has not
+      // applied the record.
+      return null;
     }
     return formerlyChosen == null || formerlyChosen.equals(chosen)
         ? null

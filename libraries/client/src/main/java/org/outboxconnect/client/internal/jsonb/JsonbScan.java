@@ -14,17 +14,17 @@ final class JsonbScan {
   static final long UNSURE = -1;
 
   private static final int MAX_DEPTH = Long.SIZE;
-  private static final int MAX_PLAIN_NUMBER =
-      16_383; // A number of up to this many characters is within PostgreSQL's limits for the digits
-  // both before and after the decimal point.
+  // A number of up to this many characters is within PostgreSQL's limits for the digits both
+  // before and after the decimal point.
+  private static final int MAX_PLAIN_NUMBER = 16_383;
 
   private final String json;
   private int at;
   private long bytes;
   private int depth;
-  private long
-      objects; // A stack with one bit for each open container: 1 for an object, 0 for an array. The
-  // lowest bit belongs to the innermost container.
+  // A stack with one bit for each open container: 1 for an object, 0 for an array. The lowest
+  // bit belongs to the innermost container.
+  private long objects;
   private boolean empty; // nothing has been read yet in the innermost container
 
   private JsonbScan(String json) {

@@ -66,11 +66,9 @@ public final class LibFolder {
    * itself in a folder {@code lib}, so the jars there that are not tools are added too.
    */
   private static List<Path> classPath(Path jar) {
-    List<Path> jars =
-        new ArrayList<>(
-            List.of(
-                jar)); // The tool's jar comes first, so that the libraries in it take precedence
-    // over those in the other jars.
+    // The tool's jar comes first, so that the libraries in it take precedence over those in the
+    // other jars.
+    List<Path> jars = new ArrayList<>(List.of(jar));
     jars.addAll(jarsIn(jar.resolveSibling("lib")));
     if (isReleasedTool(jar)) {
       jarsIn(jar.resolveSibling(".")).stream()

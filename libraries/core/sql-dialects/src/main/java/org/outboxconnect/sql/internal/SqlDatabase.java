@@ -60,9 +60,8 @@ public final class SqlDatabase implements AutoCloseable {
     for (;
         last != null && System.nanoTime() - last.sinceNanos > IDLE_NANOS;
         last = idle.pollFirst()) {
-      close(
-          last.sql.connection()); // the server or a firewall may have dropped a connection that was
-      // idle this long
+      // the server or a firewall may have dropped a connection that was idle this long
+      close(last.sql.connection());
     }
     Connection connection = last == null ? source.getConnection() : last.sql.connection();
     try {

@@ -63,8 +63,9 @@ public final class BeanNamesAutoConfiguration {
     public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
       if (beans instanceof DefaultListableBeanFactory factory
           && factory.isAllowBeanDefinitionOverriding()) {
-        return; // Rename nothing. An application that allows overriding may rely on one bean
-        // replacing the other.
+        // Rename nothing. An application that allows overriding may rely on one bean replacing the
+        // other.
+        return;
       }
       for (String name : USUAL) {
         if (beans.containsBeanDefinition(name)) {

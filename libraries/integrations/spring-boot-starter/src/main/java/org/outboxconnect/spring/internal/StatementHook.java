@@ -120,8 +120,9 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     } else if (name.equals("getTargetConnection")) {
       return original.getConnection();
     } else if (name.equals("close") && hasEnded) {
-      return null; // Ignore a close by a transaction callback, because the transaction manager
-      // closes the original connection.
+      // Ignore a close by a transaction callback, because the transaction manager closes the
+      // original connection.
+      return null;
     } else if (STATEMENTS.contains(name)) {
       fire();
     }

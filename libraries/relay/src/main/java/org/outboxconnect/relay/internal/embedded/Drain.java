@@ -64,9 +64,9 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    boolean isDraining =
-        hasBegun; // Checked before the call, because a read that began before the drain can miss
-    // the last commit.
+    // Checked before the call, because a read that began before the drain can miss the last
+    // commit.
+    boolean isDraining = hasBegun;
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
     } else if (method.getName().equals("rescan")) {

@@ -174,8 +174,9 @@ public final class RelayLoop implements AutoCloseable {
       boolean hasSentAll = drain.hasReadAll() && !sender.hasQueued();
       if (drain.hasPeer()) {
         current.finish(true);
-        sender.closeProducer(); // If the producer stayed open, it could deliver old records after
-        // newer ones from the relay that takes over the buckets.
+        // If the producer stayed open, it could deliver old records after newer ones from the relay
+        // that takes over the buckets.
+        sender.closeProducer();
         closeEngine();
         if (drain.handsOver(store) || drain.isOver()) {
           return;
@@ -271,10 +272,9 @@ public final class RelayLoop implements AutoCloseable {
       }
     } catch (StoreException | RuntimeException | LinkageError e) {
       if (!(e instanceof StoreException)) {
-        sender
-            .closeProducer(); // The exception may come from a send, and the producer never reports
-        // the outcome of a send that has thrown. Start over with a new
-        // producer.
+        // The exception may come from a send, and the producer never reports the outcome of a
+        // send that has thrown. Start over with a new producer.
+        sender.closeProducer();
       }
       closeEngine();
       var unused = closed.await(note(e), TimeUnit.SECONDS);

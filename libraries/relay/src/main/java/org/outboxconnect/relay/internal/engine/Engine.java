@@ -186,9 +186,8 @@ public final class Engine implements AutoCloseable {
    * the session still owned the buckets when it read the rows, and that the rows are durable.
    */
   private void read() throws StoreException, InterruptedException {
-    wakeUps
-        .drainPermits(); // Discard pending wake-ups, because the query below finds the events that
-    // they announced.
+    // Discard pending wake-ups, because the query below finds the events that they announced.
+    wakeUps.drainPermits();
     held.refresh(buckets.owned(), false);
     if (time.nanos() - nextRescanNanos >= 0) {
       nextRescanNanos = time.nanos() + RESCAN_NANOS;

@@ -88,8 +88,9 @@ final class Outages {
       if (!event.equals(known.probe)) {
         return;
       }
-      ofType.clear(); // The whole topic was suspended, but the probe's refusal names only one
-      // partition. Narrow the outage to that partition.
+      // The whole topic was suspended, but the probe's refusal names only one partition. Narrow the
+      // outage to that partition.
+      ofType.clear();
       session.rescan();
     } else if (!ofType.isEmpty() && ofType.get(0).partition.count() != partition.count()) {
       ofType.clear();

@@ -216,8 +216,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      closeProducer(); // Closing waits until the producer has cancelled all its messages. No event
-      // may be read again while a later event still awaits its cancellation.
+      // Closing waits until the producer has cancelled all its messages. No event may be read again
+      // while a later event still awaits its cancellation.
+      closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
       }

@@ -298,9 +298,8 @@ final class OrderedProducer {
           .map(PartitionInfo::partition)
           .collect(Collectors.toSet());
     } catch (KafkaException | IllegalStateException e) {
-      return Set
-          .of(); // The error can be ignored here, because the waiting messages fail with the same
-      // cause.
+      // The error can be ignored here, because the waiting messages fail with the same cause.
+      return Set.of();
     }
   }
 
@@ -324,8 +323,8 @@ final class OrderedProducer {
     try {
       producer.close(Duration.ZERO);
     } catch (InterruptException e) {
-      throw e; // Do not ignore an interrupted close, because the producer's thread may still be
-      // sending.
+      // Do not ignore an interrupted close, because the producer's thread may still be sending.
+      throw e;
     } catch (KafkaException logged) {
       // The producer's thread has ended. What failed is a later step, such as closing its metrics.
     }

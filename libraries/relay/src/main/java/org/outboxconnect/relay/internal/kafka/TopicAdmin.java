@@ -94,10 +94,9 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
       partitionCounts.put(topic, count);
       return partition >= count;
     } catch (ExecutionException | KafkaException e) {
-      nextDescribeNanos =
-          System.nanoTime()
-              + LIST_AGE_NANOS; // Do not ask again for a while. The error is not logged, because
-      // the send that follows reports the cause.
+      // Do not ask again for a while. The error is not logged, because the send that
+      // follows reports the cause.
+      nextDescribeNanos = System.nanoTime() + LIST_AGE_NANOS;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -64,16 +64,15 @@ final class DocumentSession implements StoreSession {
     this.inspection = new Inspection(outbox, lease);
     this.retention = new Retention(outbox, store.address);
     this.reader = new EventReader(outbox, store.settings, feed, database.isMetered());
-    SharedState.read(
-        outbox); // The result is not needed. This read comes first because it gives the clearest
-    // error message if the outbox is missing.
+    // The result is not needed. This read comes first because it gives the clearest error message
+    // if the outbox is missing.
+    SharedState.read(outbox);
     outbox.requireDurable();
     outbox.rehearse();
     Set<String> abandoned = Set.copyOf(store.abandoned);
-    store.abandoned.add(
-        lease
-            .id); // List the lease as abandoned until begin() returns, so that the next session can
-    // remove it. If the reply is lost, begin() stores the lease and still throws.
+    // List the lease as abandoned until begin() returns, so that the next session can remove it. If
+    // the reply is lost, begin() stores the lease and still throws.
+    store.abandoned.add(lease.id);
     lease.begin(store.instance, abandoned);
     store.abandoned.removeAll(abandoned);
     store.abandoned.remove(lease.id);
@@ -125,10 +124,9 @@ final class DocumentSession implements StoreSession {
     return call(
         () -> {
           if (inspection.runIfDue(query.buckets(), firstParked.keySet())) {
-            return Optional
-                .empty(); // The inspection may have parked invalid events. An empty result makes
-            // the relay reload the parked events, including those that other relays
-            // parked.
+            // The inspection may have parked invalid events. An empty result makes the relay
+            // reload the parked events, including those that other relays parked.
+            return Optional.empty();
           }
           Batch batch = reader.read(query);
           if (query.waiting().isEmpty() && query.suspendedTypes().isEmpty()) {

@@ -62,10 +62,9 @@ public final class FirestoreProvider extends DocumentProvider {
     }
     if (System.getenv("FIRESTORE_EMULATOR_HOST") == null) {
       try {
-        options.setCredentials(
-            GoogleCredentials
-                .getApplicationDefault()); // Load the credentials here instead of leaving that to
-        // the SDK, which would hide the cause of a failure.
+        // Load the credentials here instead of leaving that to the SDK, which would hide the cause
+        // of a failure.
+        options.setCredentials(GoogleCredentials.getApplicationDefault());
       } catch (IOException e) {
         throw new Failure.Known(Failure.NO_CREDENTIALS, String.valueOf(e.getMessage()));
       }

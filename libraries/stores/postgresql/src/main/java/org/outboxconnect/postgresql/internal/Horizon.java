@@ -60,8 +60,8 @@ final class Horizon {
   /** Advances the position if the transactions that were writing have ended. */
   void advance() throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(query)) {
-      statement.execute(); // The two queries run one after the other, so the last position is read
-      // before the locks.
+      // The two queries run one after the other, so the last position is read before the locks.
+      statement.execute();
       long last = Queries.map(statement.getResultSet(), row -> row.getLong(1)).get(0);
       statement.getMoreResults();
       Set<String> now =
@@ -75,8 +75,9 @@ final class Horizon {
       } else if (!prepared && Collections.disjoint(writers, now)) {
         position = candidate;
       } else {
-        return; // Keep the candidate, which becomes the position once the transactions in writers
-        // have ended.
+        // Keep the candidate, which becomes the position once the transactions in writers have
+        // ended.
+        return;
       }
       candidate = last;
       writers = now;

@@ -70,9 +70,9 @@ public final class PeekingSocketFactory extends SocketFactory {
         || socket
             .isClosed()) { // A closed socket can be left over from an earlier task, because Connect
       // reuses threads.
-      Thread.sleep(
-          1); // There is no socket to wait on, because the driver has not peeked yet or uses
-      // another factory. Pause briefly, and let the caller try to read.
+      // There is no socket to wait on, because the driver has not peeked yet or uses another
+      // factory. Pause briefly, and let the caller try to read.
+      Thread.sleep(1);
       return true;
     }
     return socket.awaitBytes(maxMillis);

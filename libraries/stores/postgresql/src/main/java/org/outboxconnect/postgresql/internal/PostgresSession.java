@@ -154,9 +154,9 @@ public final class PostgresSession implements StoreSession {
           if (System.nanoTime() - nextCheckNanos >= 0) {
             verify();
             if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
-              scan.rewind(); // Read from the first position again. That finds rows whose
-              // published_at was cleared, and rows that got a low position after an
-              // undetected setval on the sequence.
+              // Read from the first position again. That finds rows whose published_at was cleared,
+              // and rows that got a low position after an undetected setval on the sequence.
+              scan.rewind();
             }
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }

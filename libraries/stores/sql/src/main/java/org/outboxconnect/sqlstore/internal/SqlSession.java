@@ -52,10 +52,9 @@ final class SqlSession implements StoreSession {
     this.parked = new ParkedRows(store.table, columns, lease);
     reader.useLanes(hasLanes);
     endAbandoned();
-    store.abandoned.add(
-        lease
-            .id); // List the lease as abandoned until begin() returns, so that the next session can
-    // end it. The insert in begin() may succeed although its reply is lost.
+    // List the lease as abandoned until begin() returns, so that the next session can end it. The
+    // insert in begin() may succeed although its reply is lost.
+    store.abandoned.add(lease.id);
     store.call(sql -> lease.begin(sql, store.instance));
     store.abandoned.remove(lease.id);
     renewal =
@@ -215,8 +214,9 @@ final class SqlSession implements StoreSession {
             try {
               return first.get() + second;
             } catch (ExecutionException e) {
-              return second; // Return the incomplete count. The relay then marks the events again
-              // through the session, which reports the failure if it persists.
+              // Return the incomplete count. The relay then marks the events again through the
+              // session, which reports the failure if it persists.
+              return second;
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
               return second;

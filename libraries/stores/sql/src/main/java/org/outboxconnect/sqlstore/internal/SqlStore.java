@@ -71,8 +71,9 @@ final class SqlStore implements OutboxStore {
       // that as a transient failure, which does not keep an application with an
       // embedded relay from starting, because the application can still write
       // events.
-      database.close(); // Make the next attempt reconnect. If an operator corrects a global server
-      // setting, the change applies only to new connections.
+      // Make the next attempt reconnect. If an operator corrects a global server setting, the
+      // change applies only to new connections.
+      database.close();
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
     }
     return new SqlSession(this, hasLanes);

@@ -85,11 +85,8 @@ final class SourceCopies {
     };
     if (!Arrays.equals(current, inputs)) {
       Struct source = original.apply(position);
-      String sequence =
-          source.getString(
-              SourceInfo
-                  .SEQUENCE_KEY); // The text has the form ["LSN of the last commit","LSN of this
-      // change"].
+      // The text has the form ["LSN of the last commit","LSN of this change"].
+      String sequence = source.getString(SourceInfo.SEQUENCE_KEY);
       sequenceStart = sequence.substring(0, sequence.indexOf(',') + 2);
       values =
           ((Object[]) ACCESS.values.get(source))

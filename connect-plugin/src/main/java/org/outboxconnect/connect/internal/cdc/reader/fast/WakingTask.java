@@ -79,11 +79,8 @@ public final class WakingTask extends PostgresConnectorTask {
   @Override
   public List<SourceRecord> doPoll() throws InterruptedException {
     boolean hasFailed = getErrorHandler().map(ErrorHandler::getProducerThrowable).isPresent();
-    return hasFailed
-        ? super.doPoll()
-        : handOver.take(
-            idleMillis); // After a failure, Debezium's own doPoll is called, because it throws that
-    // failure.
+    // After a failure, Debezium's own doPoll is called, because it throws that failure.
+    return hasFailed ? super.doPoll() : handOver.take(idleMillis);
   }
 
   /**

@@ -80,11 +80,9 @@ final class PollLoop implements ConsumerRebalanceListener {
         settle(inFlight);
         if (!closing.isRequested()) {
           worker.watch();
-          begin(
-              poll(
-                  Duration
-                      .ZERO)); // Poll without waiting. If there is a backlog, the Kafka consumer
-          // has already buffered the next records.
+          // Poll without waiting. If there is a backlog, the Kafka consumer has already buffered
+          // the next records.
+          begin(poll(Duration.ZERO));
         }
       } else {
         worker.watch();
@@ -269,10 +267,8 @@ final class PollLoop implements ConsumerRebalanceListener {
       if (pause.isZero()) {
         ifAssigned(Set.of(partition), each -> consumer.resume(List.of(each)));
       } else if (pause.compareTo(timeout) < 0) {
-        timeout =
-            pause.plusMillis(
-                1); // Add a millisecond, because Kafka rounds the timeout down to whole
-        // milliseconds.
+        // Add a millisecond, because Kafka rounds the timeout down to whole milliseconds.
+        timeout = pause.plusMillis(1);
       }
     }
     return timeout;
@@ -349,9 +345,9 @@ final class PollLoop implements ConsumerRebalanceListener {
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
     if (inFlight != null && inFlight.touches(partitions)) {
-      worker
-          .stop(); // Make no further attempts on these records. The partitions' new owner makes and
-      // counts its own attempts.
+      // Make no further attempts on these records. The partitions' new owner makes and counts
+      // its own attempts.
+      worker.stop();
     }
     forget(partitions);
     logChange("has lost", partitions);

@@ -215,8 +215,8 @@ final class BatchProcessor implements Processor {
       size.committed(selected.size(), applied.calls(), applied.handlerTime());
       begun.batch().finished(ends);
     } catch (Regroup regroup) {
-      throw regroup; // The caller retries the records in smaller groups, so they keep their
-      // in-flight marks.
+      // The caller retries the records in smaller groups, so they keep their in-flight marks.
+      throw regroup;
     } catch (Stopped | InboxConsumerException notACrash) {
       cancel(begun.batch().ranges().keySet());
       throw notACrash;

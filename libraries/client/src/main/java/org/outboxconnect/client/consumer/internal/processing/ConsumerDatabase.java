@@ -180,9 +180,9 @@ final class ConsumerDatabase {
               Level.INFO,
               "A transaction failed while the inbox consumer was stopping: {0}",
               Failures.describe(reason));
-          Thread
-              .interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler,
-          // and must not prevent the cleanup that follows.
+          // Clear the interrupt flag. The interrupt was meant for the handler, and must not
+          // prevent the cleanup that follows.
+          Thread.interrupted();
           throw new Stopped();
         }
         counts = counts.plus(failure);
@@ -234,8 +234,9 @@ final class ConsumerDatabase {
       }
       throw e;
     } finally {
-      inUse = null; // Keep the connection available to cancel() and abort() until here, because the
-      // commit may block too.
+      // Keep the connection available to cancel() and abort() until here, because the commit may
+      // block too.
+      inUse = null;
     }
   }
 
@@ -255,8 +256,9 @@ final class ConsumerDatabase {
       workFailure = e;
       throw e;
     } finally {
-      resumeTracing(); // Resume tracing before the commit, because the application's callbacks run
-      // during the commit.
+      // Resume tracing before the commit, because the application's callbacks run during the
+      // commit.
+      resumeTracing();
     }
   }
 

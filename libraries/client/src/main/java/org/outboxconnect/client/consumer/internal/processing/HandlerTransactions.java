@@ -95,10 +95,9 @@ final class HandlerTransactions {
         unusable = e.getCause();
       }
     }
-    isRecorded(
-        List.of(UUID.randomUUID())); // The database that the context selected is unusable. Test the
-    // consumer's own inbox with a random ID. If that is unusable too,
-    // this call throws and stops the consumer.
+    // The database that the context selected is unusable. Test the consumer's own inbox with a
+    // random ID. If that is unusable too, this call throws and stops the consumer.
+    isRecorded(List.of(UUID.randomUUID()));
     LOG.log(
         Level.WARNING,
         "{0} cannot use the database that its context has selected: {1}. [Hint: check that the tenant exists, and that its database has an inbox with the privileges in docs/guides/consuming.md]",

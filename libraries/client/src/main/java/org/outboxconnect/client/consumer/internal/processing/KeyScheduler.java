@@ -293,9 +293,9 @@ final class KeyScheduler<R> {
       }
       boolean isAlone = window.wasInterrupted(lowest);
       if (isAlone && running > 0) {
-        return Optional
-            .empty(); // This record must run alone, so start nothing until the running records have
-        // ended. If others kept starting, it would wait forever.
+        // This record must run alone, so start nothing until the running records have ended. If
+        // others kept starting, it would wait forever.
+        return Optional.empty();
       }
       isTurnTaken = true;
       isTurnAlone = isAlone;

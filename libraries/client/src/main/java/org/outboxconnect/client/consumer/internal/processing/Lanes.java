@@ -206,9 +206,9 @@ final class Lanes {
       idle.push(lane);
     }
     if (failure instanceof Restored) {
-      isRestored |=
-          !lane.stop.isRequested(); // Ignore the restore if the lane was asked to stop, because its
-      // partition is then read again anyway.
+      // Ignore the restore if the lane was asked to stop, because its partition is then read
+      // again anyway.
+      isRestored |= !lane.stop.isRequested();
     } else if (failure != null && !(failure instanceof Stopped) && fatal == null) {
       fatal = failure;
     }

@@ -307,9 +307,9 @@ final class ParallelProcessor implements Processor {
 
   @Override
   public void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {
-    lanes.stop(
-        partitions); // Stop the tasks again, because the previous batch can have started a redrive
-    // since drain() was called.
+    // Stop the tasks again, because the previous batch can have started a redrive since drain() was
+    // called.
+    lanes.stop(partitions);
     lanes.awaitIdle(partitions, deadline);
     try {
       pass(

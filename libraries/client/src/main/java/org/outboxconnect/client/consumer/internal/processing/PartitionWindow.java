@@ -316,9 +316,9 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      interrupted =
-          NO_INTERRUPTION; // The last interrupted record has run and failed without a crash, so
-      // records need not run alone any more.
+      // The last interrupted record has run and failed without a crash, so records need not run
+      // alone any more.
+      interrupted = NO_INTERRUPTION;
     }
   }
 

@@ -175,8 +175,9 @@ final class RecordProcessor {
     RetryState stored = database.query(tables -> tables.attempts().start(record, crashes));
     try {
       if (policy.decide(record, parked, stored) instanceof RetryPolicy.Reject reject) {
-        parked.add(record); // Dead-letter the record without calling the handler, because earlier
-        // processes have used up its attempts.
+        // Dead-letter the record without calling the handler, because earlier processes have used
+        // up its attempts.
+        parked.add(record);
         deadLetter(List.of(reject.letter()), null, finish);
       } else {
         applyOrPostpone(

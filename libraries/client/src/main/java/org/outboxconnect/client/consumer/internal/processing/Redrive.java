@@ -106,9 +106,8 @@ public final class Redrive {
     } catch (HandlerFailure failure) {
       if (failure.reason() instanceof InterruptedException
           || Thread.currentThread().isInterrupted()) {
-        Thread.currentThread()
-            .interrupt(); // An interrupt ends the whole redrive, and does not count as a failure of
-        // this record.
+        // An interrupt ends the whole redrive, and does not count as a failure of this record.
+        Thread.currentThread().interrupt();
         throw new Stopped();
       }
       countFailure(record, failure);

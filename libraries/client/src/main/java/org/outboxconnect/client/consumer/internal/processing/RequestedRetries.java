@@ -79,9 +79,9 @@ final class RequestedRetries {
       LOG.log(
           Level.INFO, "Inbox consumer [{0}] retried dead letters: {1}", settings.name(), result);
     } catch (Stopped stopped) {
-      Thread
-          .interrupted(); // Clear the interrupt flag. The interrupt was meant for the handler, and
-      // must not prevent the cleanup below.
+      // Clear the interrupt flag. The interrupt was meant for the handler, and must not prevent
+      // the cleanup below.
+      Thread.interrupted();
       database.execute(tables -> tables.retries().postpone(partitions));
       throw stopped;
     } finally {

@@ -62,8 +62,9 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
    */
   static boolean isTransient(Exception failure, FailureCounts counts) {
     if (failure.getCause() instanceof HandlerClock.HandlerTimeoutException) {
-      return false; // A timeout of the handler is never transient, even if the connection is
-      // broken, because the consumer itself may have aborted that connection.
+      // A timeout of the handler is never transient, even if the connection is broken, because the
+      // consumer itself may have aborted that connection.
+      return false;
     }
     if (isBreak(failure)) {
       return counts.breaks() <= MAX_BREAKS;

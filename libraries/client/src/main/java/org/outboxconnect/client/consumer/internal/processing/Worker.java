@@ -73,8 +73,8 @@ public final class Worker implements AutoCloseable {
     if (!processor.drain(leaving)) {
       return Optional.empty();
     }
-    stop.request(); // Request a stop, so that the current batch does not retry a failed
-    // transaction.
+    // Request a stop, so that the current batch does not retry a failed transaction.
+    stop.request();
     Batch last = Batch.empty();
     executor.execute(() -> run(last, () -> processor.handOver(last, leaving, deadline)));
     return Optional.of(last);

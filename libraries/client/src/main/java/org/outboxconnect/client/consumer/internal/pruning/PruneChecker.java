@@ -57,10 +57,8 @@ public record PruneChecker(Map<String, ?> kafka, List<InboxSource> sources, Prun
       reasons.add(unreadable("", "", "the cluster", e));
     } finally {
       if (admin != null) {
-        admin.close(
-            Duration
-                .ZERO); // Close without waiting, because the answer to every request has already
-        // been awaited.
+        // Close without waiting, because the answer to every request has already been awaited.
+        admin.close(Duration.ZERO);
       }
     }
     return List.copyOf(reasons);

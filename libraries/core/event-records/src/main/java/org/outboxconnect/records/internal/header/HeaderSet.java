@@ -210,8 +210,8 @@ public final class HeaderSet {
       case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
       case Envelope.OWN_EVENT_ID ->
           originalId =
-              text; // The application's own eventId overrides ORIGINAL_ID, even in a replayed
-      // event.
+              // The application's own eventId overrides ORIGINAL_ID, even in a replayed event.
+              text;
 
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}

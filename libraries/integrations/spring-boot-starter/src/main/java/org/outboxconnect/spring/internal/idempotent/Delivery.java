@@ -86,8 +86,9 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      runAfterCallbacks(); // This must also run if a transaction callback threw after the commit,
-      // before the records were acknowledged.
+      // This must also run if a transaction callback threw after the commit, before the records
+      // were acknowledged.
+      runAfterCallbacks();
     }
     synchronized (this) {
       isRunning = false;

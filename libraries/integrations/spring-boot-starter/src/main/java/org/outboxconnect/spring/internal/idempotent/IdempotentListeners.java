@@ -70,10 +70,8 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
         new DefaultPointcutAdvisor(
             new AnnotationMatchingPointcut(null, Idempotent.class, true), new InboxAdvice());
     setProxyTargetClass(true);
-    setOrder(
-        Ordered.LOWEST_PRECEDENCE
-            - 1); // run before Spring Kafka's post-processor, so that it sees the bean with the
-    // advice
+    // run before Spring Kafka's post-processor, so that it sees the bean with the advice
+    setOrder(Ordered.LOWEST_PRECEDENCE - 1);
   }
 
   @Override

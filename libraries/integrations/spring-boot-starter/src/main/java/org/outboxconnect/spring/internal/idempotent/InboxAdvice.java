@@ -121,10 +121,8 @@ final class InboxAdvice implements MethodInterceptor {
   }
 
   private static <T> List<T> select(List<T> all, int[] indexes) {
-    List<T> indexed =
-        new ArrayList<>(
-            all); // copied because the container passes a linked list, where access by index is
-    // slow
+    // copied because the container passes a linked list, where access by index is slow
+    List<T> indexed = new ArrayList<>(all);
     List<T> selected = new ArrayList<>(indexes.length);
     IntStream.of(indexes).forEach(index -> selected.add(indexed.get(index)));
     return selected;

@@ -57,8 +57,9 @@ final class SharedNames {
         own.bindings.containsKey(theirs.method().method)
             && ours.method().beanClass.equals(theirs.method().beanClass);
     if (sharesGroup ? isSame : !sharesName) {
-      return false; // There is no conflict: either the listeners share no name, or they are two
-      // consumers of the same method in one group.
+      // There is no conflict: either the listeners share no name, or they are two consumers of the
+      // same method in one group.
+      return false;
     } else if (!partitions(own).isEmpty() && !partitions(other).isEmpty()) {
       return !Collections.disjoint(partitions(own), partitions(other));
     }

@@ -84,9 +84,9 @@ final class UnsafeSettings {
     }
     if (Singletons.anyMatch(beans, KafkaOperations.class, each -> each.isTransactional())
         || Singletons.anyMatch(beans, ProducerFactory.class, each -> each.transactionCapable())) {
-      problems.add(KAFKA_TRANSACTIONS); // A template's Kafka transaction commits after the database
-      // transaction, so it can still abort when the inbox row is already
-      // committed.
+      // A template's Kafka transaction commits after the database transaction, so it can still
+      // abort when the inbox row is already committed.
+      problems.add(KAFKA_TRANSACTIONS);
     }
     if (Stream.of(properties.getAdviceChain()).anyMatch(TransactionInterceptor.class::isInstance)) {
       problems.add(OUTER_TRANSACTION);

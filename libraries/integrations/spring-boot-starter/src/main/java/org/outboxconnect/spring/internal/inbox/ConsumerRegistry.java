@@ -134,10 +134,9 @@ final class ConsumerRegistry implements ConsumerStates, InboxDeadLetters {
     Optional.ofNullable(properties.redriveInterval()).ifPresent(builder::redriveEvery);
     Optional.ofNullable(contexts.of(dispatch)).ifPresent(builder::context);
     if (traced.isPresent()) {
-      builder.tracing(
-          InboxTracing
-              .off()); // The handler already has a span. With a global OpenTelemetry instance, the
-      // consumer's own tracing would add a second span.
+      // The handler already has a span. With a global OpenTelemetry instance, the consumer's own
+      // tracing would add a second span.
+      builder.tracing(InboxTracing.off());
     }
     builder.listener(metrics(subscription.name()));
     application.getBeanProvider(IdFunction.class).ifAvailable(builder::idFunction);

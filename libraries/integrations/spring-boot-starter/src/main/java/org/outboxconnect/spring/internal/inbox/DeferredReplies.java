@@ -61,8 +61,9 @@ final class DeferredReplies implements MethodInterceptor {
             }
           }
         });
-    return new CompletableFuture<>(); // This future never completes, which is harmless because
-    // Spring Kafka ignores the result of the send.
+    // This future never completes, which is harmless because Spring Kafka ignores the result of the
+    // send.
+    return new CompletableFuture<>();
   }
 
   private static boolean goesToOutbox(MethodInvocation call) {

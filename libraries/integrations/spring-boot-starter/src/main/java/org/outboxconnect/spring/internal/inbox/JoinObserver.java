@@ -194,8 +194,9 @@ final class JoinObserver implements BeanPostProcessor {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
       if (qualifier.isEmpty()
           && SpringInternals.MANAGER_NAME.on(interceptor) instanceof String name) {
-        qualifier = name; // Use the interceptor's default manager, which a repository's
-        // transactionManagerRef can set, for example.
+        // Use the interceptor's default manager, which a repository's transactionManagerRef can
+        // set, for example.
+        qualifier = name;
       }
       TransactionManager manager =
           qualifier.isEmpty()

@@ -222,11 +222,9 @@ final class SpringTransactionRunner implements TransactionRunner {
     try {
       participant.flush();
     } finally {
-      current()
-          .manager
-          .commit(
-              participant); // This commits nothing. It only ends this method's participation in the
-      // surrounding transaction.
+      // This commits nothing. It only ends this method's participation in the surrounding
+      // transaction.
+      current().manager.commit(participant);
     }
   }
 }

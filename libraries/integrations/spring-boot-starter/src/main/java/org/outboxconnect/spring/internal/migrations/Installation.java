@@ -73,9 +73,9 @@ final class Installation {
   }
 
   private void noteUnreadable(DataAccessException cause) {
-    isReadable =
-        false; // Not always an error: an application that runs no migrations may start before its
-    // database is available.
+    // Not always an error: an application that runs no migrations may start before its database
+    // is available.
+    isReadable = false;
     if (preferredSchema != null && properties.getMigrations().isEnabled()) {
       throw new IllegalStateException(
           "Cannot look for an existing outbox and inbox, so the migrations could create second ones. [Hint: start the database first]",

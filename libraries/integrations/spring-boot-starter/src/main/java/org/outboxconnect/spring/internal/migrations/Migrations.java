@@ -124,10 +124,8 @@ public final class Migrations implements InitializingBean {
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
         migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
-        ofNewOutbox.ifPresent(
-            FirstService
-                ::check); // check again, because another service may have created the outbox in the
-        // meantime
+        // check again, because another service may have created the outbox in the meantime
+        ofNewOutbox.ifPresent(FirstService::check);
         migrateInbox(dataSource);
       }
     } else if (installation.isReadable()) {

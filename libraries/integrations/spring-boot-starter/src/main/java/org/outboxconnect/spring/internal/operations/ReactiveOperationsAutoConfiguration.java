@@ -82,9 +82,9 @@ public final class ReactiveOperationsAutoConfiguration {
       ObjectProvider<HousekeepingTask> others,
       ObjectProvider<Migrations> migrations,
       ApplicationContext context) {
-    migrations.ifAvailable(
-        applied -> {}); // Create the Migrations bean first, because it locates the outbox table and
-    // stores the table's name in the properties.
+    // Create the Migrations bean first, because it locates the outbox table and stores the table's
+    // name in the properties.
+    migrations.ifAvailable(applied -> {});
     PrivateDatabase database = PrivateDatabase.of(context).orElse(null);
     if (database == null) {
       return null;

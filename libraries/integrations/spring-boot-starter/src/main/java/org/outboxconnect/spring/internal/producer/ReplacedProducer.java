@@ -78,11 +78,9 @@ final class ReplacedProducer implements RelayConnection {
     }
     candidates.sort(Comparator.comparing(other -> !other.security().equals(configured.security())));
     synchronized (this) {
-      candidates.removeIf(
-          other ->
-              !isOnCluster(
-                  other)); // A send during startup may already have decided the cluster, so drop
-      // the producers of other clusters.
+      // A send during startup may already have decided the cluster, so drop the producers of other
+      // clusters.
+      candidates.removeIf(other -> !isOnCluster(other));
       candidates.forEach(each -> logins.put(each.name(), each.security()));
       candidates.forEach(this::offer);
       // Use the login of spring.kafka if the chosen producer has none. A factory that sends only

@@ -161,8 +161,9 @@ final class JdbcOutbox implements Outbox, RecordStore {
 
   private void appendGuarded(Connection connection, List<OutboxEvent> batch, Tracked transaction)
       throws SQLException {
-    guardTransactions(); // This is normally done at the start, but not if the database was down
-    // then, because its kind was unknown.
+    // This is normally done at the start, but not if the database was down then, because its kind
+    // was unknown.
+    guardTransactions();
     TransactionGuard guard = transaction.guard;
     transaction.checkAtCommit(() -> onConnection(dataSource, same -> guard.requireIntact()));
     try {

@@ -70,9 +70,9 @@ public final class PublishAutoConfiguration {
       JsonCodec json,
       BeanFactory beans,
       ObjectProvider<Migrations> migrations) {
-    migrations.ifAvailable(
-        applied -> {}); // Create the Migrations bean first, because it applies the migrations and
-    // stores the outbox table's name in the properties.
+    // Create the Migrations bean first, because it applies the migrations and stores the outbox
+    // table's name in the properties.
+    migrations.ifAvailable(applied -> {});
     OutboxWriter.Builder writer =
         OutboxWriter.builder()
             .mode(properties.getMode())

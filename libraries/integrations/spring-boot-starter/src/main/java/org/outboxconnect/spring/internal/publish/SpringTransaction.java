@@ -34,11 +34,9 @@ record SpringTransaction(Supplier<Outbox> outbox, OutsideSends outside)
     Tracked transaction = writable().filter(open -> !Requests.isSending()).orElse(null);
     event.topic().ifPresent(topic -> noteOrder(topic, transaction));
     if (!(outbox.get() instanceof RecordStore store)) {
-      outbox
-          .get()
-          .publish(
-              event); // The test kit or the application has supplied its own Outbox bean, which
-      // only offers publish.
+      // The test kit or the application has supplied its own Outbox bean, which only offers
+      // publish.
+      outbox.get().publish(event);
     } else if (transaction != null) {
       if (transaction.execution.isRollbackOnly()) {
         outside.reportDoomed(event.topic().orElseThrow());

@@ -163,11 +163,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        holder
-            .getConnection()
-            .createStatement()
-            .close(); // Creating a statement triggers the StatementHook, which makes the
-        // TransactionGuard set the mark by which it detects a rollback.
+        // Creating a statement triggers the StatementHook, which makes the TransactionGuard set
+        // the mark by which it detects a rollback.
+        holder.getConnection().createStatement().close();
       } catch (SQLException unavailable) {
         // Ignore the failure. Spring is about to create a savepoint on this connection, which fails
         // in the same way and reports the error.
@@ -186,9 +184,9 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     TransactionStatus participant =
         manager.getTransaction(
             new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_MANDATORY));
-    participant
-        .setRollbackOnly(); // Set the flag explicitly, because the manager may be configured to
-    // ignore a participant's rollback.
+    // Set the flag explicitly, because the manager may be configured to ignore a participant's
+    // rollback.
+    participant.setRollbackOnly();
     manager.rollback(participant);
   }
 
@@ -317,9 +315,8 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   public void afterCommit() {
     outcome = STATUS_COMMITTED;
     if (lacksEvent && hibernate != null && hibernate.hasRolledBack) {
-      throw TransactionGuard
-          .missingEvent(); // Spring missed the rollback-only flag, and Hibernate rolled back
-      // silently
+      // Spring missed the rollback-only flag, and Hibernate rolled back silently
+      throw TransactionGuard.missingEvent();
     }
     if (wakeUp != null && !afterCommit.isEmpty()) {
       wakeUp.run();

@@ -29,10 +29,9 @@ final class TransactionGuard {
     try {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      mark =
-          () ->
-              false; // A mark that is never intact fails the commit, but only in a transaction that
+      // A mark that is never intact fails the commit, but only in a transaction that
       // publishes, because the others do not check the mark.
+      mark = () -> false;
     }
   }
 

@@ -162,11 +162,9 @@ final class TransactionTracker implements BeanPostProcessor {
    */
   static Stream<Tracked> all() {
     Deque<Tracked> stack = STACK.get();
-    stack.removeIf(
-        each ->
-            each.execution
-                .isCompleted()); // Drop completed transactions here too, because after some
-    // failures Spring does not call the listener that removes them.
+    // Drop completed transactions here too, because after some failures Spring does not call the
+    // listener that removes them.
+    stack.removeIf(each -> each.execution.isCompleted());
     return Stream.concat(
         stack.stream(),
         Stream.ofNullable(LAST_ENDED.get().get()).filter(last -> !last.execution.isCompleted()));

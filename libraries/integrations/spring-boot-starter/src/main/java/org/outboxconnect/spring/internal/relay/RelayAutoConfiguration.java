@@ -81,11 +81,9 @@ public final class RelayAutoConfiguration {
 
   private static OutboxRelay.Builder builder(
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
-    context
-        .getBeanProvider(Migrations.class)
-        .ifAvailable(
-            applied -> {}); // Create the Migrations bean first, because it locates the outbox table
-    // and stores the table's name in the properties.
+    // Create the Migrations bean first, because it locates the outbox table and stores the
+    // table's name in the properties.
+    context.getBeanProvider(Migrations.class).ifAvailable(applied -> {});
     OutboxRelay.Builder builder =
         OutboxRelay.builder()
             .drainTimeout(properties.drainTimeout())
