@@ -3402,7 +3402,7 @@ COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
 
 -- Hands the events that an adoption has not yet forwarded back to the previous relay, which published the table before
 -- outbox_adopt ran. If those events are still in the previous relay's slot, the function only deletes them from the queue.
--- Some rows of those events are already marked as published: the rows that the trigger has set aside in
+-- Some rows of those events are already marked as published: the rows that the trigger has stored in
 -- outbox_adoption_held, and the rows that a trigger from before schema version V13 has queued. The function removes that
 -- mark, so that the previous relay sends them.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void
@@ -6729,11 +6729,11 @@ $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
 -- Stores events in outbox_held, where the column "place" gives their order. After a restart of the relay, the slot sends
--- events again that are already stored, and also earlier events that were still on their way to Kafka. To restore the order
+-- events again that are already stored, and also earlier events that were still in flight to Kafka. To restore the order
 -- of the slot, an event that is already stored is moved to a new place at the end.
 --
 -- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
--- only while no event is on its way to Kafka, and does not receive it again. A stored fallback row, and the events of its
+-- only while no event is in flight to Kafka, and does not receive it again. A stored fallback row, and the events of its
 -- aggregate before it, therefore keep their places. An operator can discard an event after the relay has checked
 -- outbox_held_discards for it. If the relay sets unless_discarded, such an event is not stored. Relays before 0.8.0 never
 -- check for discards, and must be able to park the event again, so they do not set that field. Discarding a fallback row
@@ -8893,7 +8893,7 @@ COMMENT ON FUNCTION outbox_create_polling(regclass) IS
 $source$, 'outbox_home', home);
 
 EXECUTE pg_catalog.replace($source$
--- Discards only events that are parked or wait for their topic, because an event in any other state may be on its way to
+-- Discards only events that are parked or wait for their topic, because an event in any other state may be in flight to
 -- Kafka at this moment. The IDs are recorded in outbox_discarded, so that a replay does not send the events. The caller may
 -- lack the privilege for that, because earlier releases of admin/1_roles.sql grant nothing on that table. The function then
 -- only warns. It also removes the entries of outbox_discarded whose events the cleanup job has since deleted.

@@ -73,7 +73,7 @@ COMMENT ON FUNCTION outbox_end_adoption(regclass, text) IS
 
 -- Hands the events that an adoption has not yet forwarded back to the previous relay, which published the table before
 -- outbox_adopt ran. If those events are still in the previous relay's slot, the function only deletes them from the queue.
--- Some rows of those events are already marked as published: the rows that the trigger has set aside in
+-- Some rows of those events are already marked as published: the rows that the trigger has stored in
 -- outbox_adoption_held, and the rows that a trigger from before schema version V13 has queued. The function removes that
 -- mark, so that the previous relay sends them.
 CREATE FUNCTION outbox_adoption_hand_back(adoption outbox_adoptions) RETURNS void

@@ -1,9 +1,9 @@
 -- Stores events in outbox_held, where the column "place" gives their order. After a restart of the relay, the slot sends
--- events again that are already stored, and also earlier events that were still on their way to Kafka. To restore the order
+-- events again that are already stored, and also earlier events that were still in flight to Kafka. To restore the order
 -- of the slot, an event that is already stored is moved to a new place at the end.
 --
 -- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
--- only while no event is on its way to Kafka, and does not receive it again. A stored fallback row, and the events of its
+-- only while no event is in flight to Kafka, and does not receive it again. A stored fallback row, and the events of its
 -- aggregate before it, therefore keep their places. An operator can discard an event after the relay has checked
 -- outbox_held_discards for it. If the relay sets unless_discarded, such an event is not stored. Relays before 0.8.0 never
 -- check for discards, and must be able to park the event again, so they do not set that field. Discarding a fallback row

@@ -1,4 +1,4 @@
--- Discards only events that are parked or wait for their topic, because an event in any other state may be on its way to
+-- Discards only events that are parked or wait for their topic, because an event in any other state may be in flight to
 -- Kafka at this moment. The IDs are recorded in outbox_discarded, so that a replay does not send the events. The caller may
 -- lack the privilege for that, because earlier releases of admin/1_roles.sql grant nothing on that table. The function then
 -- only warns. It also removes the entries of outbox_discarded whose events the cleanup job has since deleted.
