@@ -1,5 +1,8 @@
--- Fails if a new routine would make calls of a user's routine ambiguous. PostgreSQL accepts two routines that differ
--- only in optional arguments, but then rejects calls as ambiguous.
+-- Fails if one of our new routines would make calls of a user's routine with the same name ambiguous. PostgreSQL lets you
+-- create two routines that differ only in optional arguments, but then rejects a call that matches both.
+--
+-- scripts/migration copies this block into the installation scripts and into each migration that adds objects. It fills in
+-- new_names with the names of those objects, and replaces the placeholder "part" with "outbox" or "inbox".
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

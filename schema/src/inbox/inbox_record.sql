@@ -1,13 +1,20 @@
--- Records message IDs in the inbox, and returns those that were already recorded. It tries a plain insert first, and uses
--- ON CONFLICT only if that fails. Duplicates are rare, and ON CONFLICT makes each
--- row pay for them: it searches the index once more, takes a lock and writes a second WAL record. Little work is lost
--- when the plain insert fails, because it fails early: duplicates are older than the other messages, and version 7 UUIDs
--- sort by age, so the duplicates are inserted first. Before the plain insert, an insert of no rows checks that the table
--- has the unique key, and that the caller may read the key's columns.
+-- Records message IDs in the inbox for one consumer, and returns those that were already recorded, which are the
+-- duplicates. The Java client and the function inbox_first_time call it in the transaction that applies the messages.
 --
--- Both statements insert in the order of the IDs. Without that order, two batches that overlap could deadlock. The function
--- also turns synchronous_commit on if it is off: the caller commits a Kafka offset after this transaction, so a crash must
--- not undo the transaction.
+-- 1. It turns synchronous_commit on for this transaction if the setting is off. The caller commits a Kafka offset after
+--    this transaction, so a crash must not undo the transaction.
+-- 2. It runs an insert of no rows with ON CONFLICT. That statement fails unless the table has the unique key (consumer,
+--    message_id) and the caller has the privilege to read the key's columns.
+-- 3. It tries a plain insert of all IDs. If that succeeds, there are no duplicates.
+-- 4. If the plain insert violates a unique key, it inserts the IDs again with ON CONFLICT, and returns those that were not
+--    inserted. ON CONFLICT names only the key (consumer, message_id), so a conflict on any other index raises an error.
+--
+-- The plain insert comes first because duplicates are rare, and ON CONFLICT makes every row more expensive: it searches the
+-- index once more, takes a lock and writes a second WAL record. Both inserts are ordered by ID, because two batches that
+-- overlap could deadlock if they inserted in different orders. The migration V5__record.sql gives the same reasons.
+--
+-- Little work is lost when the plain insert fails, because it fails early. Duplicates are older than the other messages,
+-- and version 7 UUIDs sort by age, so the duplicates are inserted first.
 --
 -- The function has no search_path of its own, so the name "inbox" refers to the same table as in the caller's own
 -- statements. It runs with the caller's privileges, so a search_path that the caller chooses gives the caller no further

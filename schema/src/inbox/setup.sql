@@ -1,5 +1,5 @@
--- Requires a database in UTF8. The consumer looks up the key of every Kafka record in the database. In another encoding,
--- that query would fail for a key that the encoding cannot represent.
+-- Fails the installation unless the database's encoding is UTF8. The consumer looks up the key of every Kafka record in the
+-- database. In another encoding, that query would fail for a key that the encoding cannot represent.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -11,8 +11,8 @@ BEGIN
 END
 $block$;
 
--- Lets monitors read the dead letters, but neither their keys nor their IDs. The block below also grants USAGE on the
--- schema, without which the grant on the table would have no effect.
+-- Lets members of pg_monitor read the consumer, reason and time of each dead letter, but not its record key or event ID.
+-- The block below also grants USAGE on the schema, without which the grant on the table would have no effect.
 GRANT SELECT (consumer, reason, parked_at) ON inbox_parked TO pg_monitor;
 DO $block$
 BEGIN

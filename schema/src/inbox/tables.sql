@@ -1,5 +1,6 @@
--- Drops two functions if an earlier installation has left them behind. The uninstall script of release 0.6.0 and earlier
--- does not know these functions, so it does not remove them.
+-- Drops the functions inbox_installed_version and inbox_installed_objects if an earlier installation has left them behind.
+-- The uninstall script of release 0.6.0 and earlier does not know these functions, so it does not remove them. The block
+-- recognizes the leftover by the text that the migration V8 gave to the body of inbox_installed_version.
 DO $block$
 BEGIN
   IF EXISTS (
@@ -11,6 +12,8 @@ BEGIN
 END
 $block$;
 
+-- Holds one row for each message (event) that a consumer has applied. The consumer inserts the row in the transaction that
+-- applies the message, so a conflict on the primary key shows that the message is a duplicate.
 CREATE TABLE inbox (
   consumer    text        NOT NULL,
   message_id  uuid        NOT NULL,
@@ -18,12 +21,13 @@ CREATE TABLE inbox (
 
   CONSTRAINT inbox_pkey PRIMARY KEY (consumer, message_id),
   CONSTRAINT inbox_consumer_not_blank CHECK (consumer COLLATE "C" ~ '[^[:space:]]')
--- Vacuum must not truncate the table. Truncation takes an exclusive lock, and a standby cancels queries to replay that
--- lock.
+-- Vacuum must not truncate the empty pages at the end of the table. Truncation takes an exclusive lock, and a standby
+-- cancels queries to replay that lock.
 ) WITH (vacuum_truncate = off, toast.vacuum_truncate = off);
 
--- This is a B-tree index, although a BRIN index would be cheaper. Once new rows have reused the pages that pruning has
--- freed, a search with BRIN would have to read the whole table.
+-- Lets pruning, the job that deletes the inbox's expired rows, find those rows by their age. This is a B-tree index,
+-- although a BRIN index would be cheaper. New rows reuse the pages that pruning has freed, so the rows are not stored in
+-- order of time. A search with BRIN would then have to read the whole table.
 CREATE INDEX inbox_received_at ON inbox (received_at);
 
 COMMENT ON TABLE inbox IS
@@ -33,6 +37,11 @@ COMMENT ON COLUMN inbox.message_id IS 'The event ID, from the header eventId or 
 COMMENT ON COLUMN inbox.received_at IS
   'When the transaction began. Keep rows for longer than Kafka can redeliver their records.';
 
+-- Holds, for each consumer and Kafka partition, the offsets of the last batch of records that the Java class InboxConsumer
+-- started to process. InboxConsumer updates the row twice per batch: it advances started_to when it starts the batch, and
+-- finished_to when it finishes the batch. After a crash, the row therefore shows which records were in flight.
+--
+-- A run is one start of a consumer. The column run identifies the run that last wrote the row.
 CREATE TABLE inbox_progress (
   consumer    text        NOT NULL,
   topic       text        NOT NULL,
@@ -55,6 +64,10 @@ COMMENT ON COLUMN inbox_progress.finished_to IS 'The first offset that is not kn
 COMMENT ON COLUMN inbox_progress.started_to IS 'The first offset that was not started.';
 COMMENT ON COLUMN inbox_progress.run IS 'The consumer run that last wrote the row. No other run may finish the batch.';
 
+-- Counts the attempts to apply a Kafka record. When a batch fails, InboxConsumer retries its records one at a time, and
+-- keeps a row here for each record that it is retrying. An attempt is counted when it starts, so the count includes an
+-- attempt that crashes the process. The column error is NULL while the last attempt is running, and stays NULL after such a
+-- crash.
 CREATE TABLE inbox_attempt (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -75,6 +88,16 @@ COMMENT ON COLUMN inbox_attempt.attempts IS 'Attempts that were started.';
 COMMENT ON COLUMN inbox_attempt.error IS
   'The exception type and SQLSTATE of the last attempt. NULL while it runs, or if the process crashed during it.';
 
+-- Holds one row for each dead letter, which is a Kafka record that a consumer could not apply. The record itself is in the
+-- consumer's dead-letter topic. A redrive makes the consumer process the record again, and deletes the row if that
+-- succeeds.
+--
+-- - message_key is the key of the Kafka record. If the consumer is configured to keep the order of each key, later records
+--   with the same key become dead letters too, with the reason "waits".
+-- - message_id is the record's event ID, or NULL if the record has no valid ID.
+-- - key_hash stands in for message_key in the index inbox_parked_key, because a long key would not fit in an index entry.
+-- - retry requests a redrive. An operator sets the column to "requested". The consumer sets it to "running" before its
+--   attempt, and to NULL afterwards.
 CREATE TABLE inbox_parked (
   consumer      text        NOT NULL,
   topic         text        NOT NULL,
@@ -96,8 +119,8 @@ CREATE TABLE inbox_parked (
 );
 
 -- This index finds the first dead letter of a record key at once, however many later records of that key wait behind it.
--- The index is partial, so that a planner without
--- statistics never uses it in place of the primary key.
+-- The index is partial, so that only queries with a condition on key_hash can use it. If it were not partial, a planner
+-- without statistics could choose it for a query that should use the primary key.
 CREATE INDEX inbox_parked_key ON inbox_parked (key_hash, consumer, topic, partition, record_offset)
   WHERE key_hash IS NOT NULL;
 

@@ -1,11 +1,25 @@
--- Gives the installation's tables to the owner of its functions, and guards against an outdated script. The script
--- admin/1_roles.sql of the first release would change the owner of only some tables, so it must not succeed on
--- this schema. That script grants privileges on every routine named outbox_emit as if it were a function. To make the
--- script fail, this function creates an empty procedure with that name, unless the outbox already belongs to the shared
--- role outbox_owner.
+-- Gives the shared tables of the installation to the role that owns its functions, and guards against an outdated version
+-- of admin/1_roles.sql, the script that creates the roles and assigns the owner. The installation script and
+-- outbox_report_grants call it.
 --
--- The procedure's body has the text "-- Made by outbox_create" in its second line. With that text, outbox_regenerate
--- accepts the procedure as ours. In the first line, the text would mark the procedure as a write function.
+-- An installation belongs either to the shared role outbox_owner, which several installations on a server can use, or to a
+-- role of its own, such as outbox_owner_shop. The result is normally NULL. If the functions belong to the shared role but a
+-- table belongs to an installation's own role, the function stops and returns that role, so that the caller can raise an
+-- error.
+--
+-- 1. It changes the owner of each table that does not belong to the owner of the functions. It skips the changes for which
+--    the current role lacks the privileges.
+-- 2. It creates an empty procedure named outbox_emit without arguments, the "blocker". The first release's
+--    admin/1_roles.sql would change the owner of only some tables, so it must not succeed on this schema. That script calls
+--    none of our functions, so no function can refuse it. But it runs GRANT EXECUTE ON FUNCTION for every routine named
+--    outbox_emit, and that statement fails for a procedure.
+--
+-- If the outbox already belongs to the shared role, step 2 drops the blocker instead. If the user has created a routine
+-- with the blocker's name and signature, step 2 does nothing.
+--
+-- The blocker's body has the text "-- Made by outbox_create" in its second line. That text marks the routines that we
+-- generate. outbox_regenerate, which generates the write functions, accepts the blocker as ours because of it. The text
+-- must not be in the first line, because a body that starts with it marks a write function.
 CREATE FUNCTION outbox_align_owners() RETURNS regrole
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

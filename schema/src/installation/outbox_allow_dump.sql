@@ -1,6 +1,8 @@
--- Grants SELECT on a new table to the roles that back up the installation. Default privileges cannot do this, because a
--- table is created by an
--- administrator and only then given to its owner.
+-- Grants SELECT on a new table and its sequences to the roles that back up the installation, so that their pg_dump keeps
+-- working. Migrations call it, as do the functions that create an outbox, a partition or a table of parked events.
+--
+-- ALTER DEFAULT PRIVILEGES for the installation's owner would not achieve this. Default privileges depend on the role that
+-- creates a table, and our tables are created by an administrator and only then given to their owner.
 CREATE FUNCTION outbox_allow_dump(new_table regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -22,9 +24,12 @@ $function$;
 COMMENT ON FUNCTION outbox_allow_dump(regclass) IS
   'Private: lets the roles that can dump the installation read a new table and its sequences.';
 
--- Finds the roles that back up the installation. A role counts if it can read outbox, outbox_copies and outbox_separator.
--- These three objects are enough to decide: a role that can read outbox_copies already sees the payloads of every outbox,
--- and only a dump has a reason to read the sequence outbox_separator.
+-- Returns the roles that back up the installation, for outbox_allow_dump and outbox_report_grants. A role counts if it has
+-- been granted SELECT on the tables outbox and outbox_copies, and on the sequence outbox_separator. PUBLIC and the owner do
+-- not count.
+--
+-- Checking these three objects is enough. A role that can read the safety copies in outbox_copies already sees the payloads
+-- of every outbox. The value of outbox_separator has no meaning, so only a dump has a reason to read that sequence.
 CREATE FUNCTION outbox_dump_roles() RETURNS SETOF regrole
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,11 @@
--- Calls the function alter_one for each outbox, and retries for up to a minute if an outbox is locked. Each attempt covers
--- all outboxes, so that a failed attempt releases the locks on all of them. Outboxes of other owners are skipped. They are
--- altered when outbox_regenerate is next called for them.
+-- Calls the function alter_one for each registered outbox, with the outbox table as its argument. Migrations use it to
+-- change all outboxes, for example to generate their write functions again with outbox_regenerate.
+--
+-- If an outbox is locked, the function retries for up to a minute. Each attempt covers all outboxes in one subtransaction,
+-- so that a failed attempt releases the locks on all of them.
+--
+-- The function skips an outbox if the current role lacks the privileges of its owner. Such an outbox is altered when
+-- outbox_regenerate is next called for it.
 CREATE FUNCTION outbox_alter_each(alter_one regprocedure) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

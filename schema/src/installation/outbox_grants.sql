@@ -1,6 +1,15 @@
--- Lists who has privileges on the objects of one outbox, and on the objects that all outboxes share. It omits the grants
--- that are expected: those on outbox_check_event, which the table's constraint calls for every role that changes a row, and
--- those that let the owner of a partitioned table use the trigger function from outbox_adopt.
+-- Lists who has privileges on the objects of one outbox, and on the objects that all outboxes share. The objects of one
+-- outbox are its table, sequence, partitions, table of parked events and write functions. admin/1_roles.sql uses the list
+-- to revoke privileges, and outbox_report_grants uses it to warn about them.
+--
+-- Each row has the kind of object (TABLE or ROUTINE), the object's name, and the grantee, which is 0 for PUBLIC. The list
+-- omits each object's owner, and two kinds of expected grants:
+--
+-- - Grants on outbox_check_event. A CHECK constraint of the outbox table calls that function, so every role that inserts or
+--   changes a row must be able to execute it.
+-- - Grants on a trigger function outbox_forward_* to the owner of an adopted table. outbox_adopt generates that function to
+--   forward the table's new rows to an outbox. If the table is partitioned, its owner needs this grant whenever it creates
+--   a partition, which gets the trigger too.
 CREATE FUNCTION outbox_grants(outbox regclass, OUT kind text, OUT name text, OUT grantee oid) RETURNS SETOF record
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,13 @@
--- Lists the objects that the outbox migrations have created. scripts/migration generates the list. The list is kept in a
--- function instead of a table, because tests truncate tables and a dump can omit their rows.
--- A signature is the argument types of a routine, or the columns of a table or view.
+-- Lists the tables, views and routines that the outbox migrations have created, and looks up each of them in the catalog.
+-- Migrations, admin/1_roles.sql and outboxctl use the result to tell our objects from the user's objects in the same
+-- schema.
+--
+-- scripts/migration generates the list in the body. The list is kept in a function instead of a table, because tests
+-- truncate tables and a dump can omit their rows. Each entry has a signature, which is the argument types of a routine, or
+-- the columns of a table or view. An object counts as ours only if it has both the name and the signature. The result
+-- columns relation and routine identify that object, and are NULL if it is missing.
+--
+-- The result also includes the trigger functions outbox_forward_*, which outbox_adopt generates for adopted tables.
 CREATE FUNCTION outbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE

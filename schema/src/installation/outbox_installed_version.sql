@@ -1,5 +1,6 @@
--- Returns the schema's version number, which scripts/migration sets in the body. Roles that may not call this function read
--- the number from its source text in pg_proc, so the SELECT line must keep its form.
+-- Returns the schema's version, which is the number of its last outbox migration. scripts/migration writes that number into
+-- the body. Our tools also read the number from the function's source text in pg_proc, because their role may lack the
+-- privilege to call the function. The line with the number, including its comment, must therefore keep its form.
 CREATE FUNCTION outbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,10 +1,15 @@
--- Stops vacuum from truncating a table, its TOAST table, its partitions and its table of parked events. Truncation takes
--- an exclusive lock, and to replay that lock, a standby cancels queries such as those of pg_dump. If a table already has
--- the option vacuum_truncate, its value is kept. A TOAST table inherits the autovacuum settings of its table only while it
--- has no options of its own, so the function also copies those settings when it gives the TOAST table its first option.
+-- Stops vacuum from truncating the empty pages at the end of the table "kept". Truncation takes an exclusive lock, and to
+-- replay that lock, a standby cancels queries such as those of pg_dump. The installation script and migrations call the
+-- function, as do the functions that create a partition or a table of parked events.
+--
+-- The function sets vacuum_truncate = off on the table, its partitions, its table of parked events, and their TOAST tables.
+-- If one of those tables already has the option vacuum_truncate, its value is kept.
+--
+-- A TOAST table inherits the autovacuum settings of its main table only while the TOAST table has no options of its own.
+-- When the function gives a TOAST table its first option, it therefore also copies those settings to the TOAST table.
 --
 -- The lock that this function takes blocks neither readers nor writers. The lock_timeout is long enough for PostgreSQL to
--- cancel an autovacuum that is in the way.
+-- cancel an autovacuum that holds a conflicting lock.
 CREATE FUNCTION outbox_keep_pages(kept regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,8 @@
+-- Raises an error unless the table is a registered outbox and the current role has the privileges of the table's owner.
+--
+-- outbox_pending_events and outbox_discard_pending call it first. They take a table as an argument, and run as SECURITY
+-- DEFINER with the privileges of the installation's owner. Without this check, a caller could pass a table of its own, and
+-- that table's triggers would run with those privileges.
 CREATE FUNCTION outbox_need_owned(outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,10 @@
--- Returns the names of the installed objects. The function exists because the tools of earlier releases read the array
--- literal in its body. Everything else uses outbox_installed_objects, because a name does not prove that
--- an object is ours. Do not add names here: privileges.sql and outbox_secure_objects add new names by replacing this
--- function in the database.
+-- Returns the names of the tables, views and routines that the migrations have created. The function exists because the
+-- tools of earlier releases read the array literal in its body. To identify our objects, use outbox_installed_objects
+-- instead. That function also compares argument types and columns, because a user's object can have the same name as one of
+-- ours.
+--
+-- Do not add the names of new objects here. privileges.sql and outbox_secure_objects add them by replacing this function in
+-- the database.
 CREATE FUNCTION outbox_object_names() RETURNS name[]
 LANGUAGE sql STABLE
 AS $function$

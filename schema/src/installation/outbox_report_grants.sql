@@ -1,9 +1,17 @@
--- Warns about unexpected privileges, but does not revoke them, because a service may depend on such a grant.
+-- Warns about unexpected privileges on the objects of an outbox, and completes a change of their owner. It does not revoke
+-- the privileges, because a service may depend on such a grant. It is called by outbox_create, by outboxctl doctor, and at
+-- the end of admin/1_roles.sql, the script that creates the roles and assigns the owner.
 --
--- It also calls outbox_align_owners. Earlier releases of admin/1_roles.sql end by calling this function, but change the
--- owner only of the tables that existed in their release. outbox_align_owners gives the remaining tables to the same owner.
--- That call is skipped if the transaction has written nothing,
--- because such a caller only wants the report.
+-- 1. It calls outbox_align_owners. The admin/1_roles.sql of an earlier release changes the owner only of the tables that
+--    existed in that release, and outbox_align_owners gives the remaining tables to the same owner. This step is skipped if
+--    the transaction has written nothing. Such a caller has not changed any owner, and only wants the report.
+-- 2. It raises an error if outbox_align_owners returns a role ("displaced"). In that case, an installation that has its own
+--    roles, such as outbox_owner_shop, was being given to the shared role outbox_owner.
+-- 3. It finds the backup roles. These are the roles from outbox_dump_roles that own the database, or that can read all its
+--    tables apart from those of the system and of extensions. A backup has to read everything, so the SELECT privileges of
+--    a backup role are not reported. Its other privileges are reported.
+-- 4. It raises one warning for each remaining grantee that is not a role of admin/1_roles.sql. The hint has the REVOKE
+--    commands.
 CREATE FUNCTION outbox_report_grants(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

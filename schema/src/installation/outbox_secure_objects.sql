@@ -1,7 +1,12 @@
--- Sets the owner of the named objects, and revokes their public privileges. It finds the objects by name alone, so it could
--- also match a user's object. That is safe only for the trigger functions that outbox_adopt generates, whose names are
--- random. New migrations use privileges.sql instead. The function also adds the names to the list in the body of
--- outbox_object_names. That list is kept in a function instead of a table, so that it is part of a schema-only dump.
+-- Gives the named objects to the owner of the table outbox, and revokes the privileges of PUBLIC on them. The migrations up
+-- to V23 call it for their new objects, and later migrations use privileges.sql instead. outbox_adopt also uses it for the
+-- trigger functions that it generates.
+--
+-- The function finds the objects by name alone, so it could also match a user's object. New code must therefore use it only
+-- for the generated trigger functions, which are safe because their names are random.
+--
+-- Finally, it adds the names to the list of installed objects, by replacing the function outbox_object_names. That list is
+-- kept in a function's body instead of a table, because a schema-only dump includes functions but omits the rows of tables.
 CREATE FUNCTION outbox_secure_objects(names text[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

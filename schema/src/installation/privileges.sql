@@ -1,8 +1,17 @@
--- Sets the owner and the initial privileges of the objects that a migration has added. admin/1_roles.sql decides what each
--- role may do, but existing relays, monitors and scheduled jobs must keep working until that script is run again. This
--- block therefore grants them their new routines. It recognizes each kind of role by one routine that the role may already
--- call (typical_routine). It also lets the roles that make backups read new tables, and adds the new names to
--- outbox_object_names, where the tools of earlier releases look for them.
+-- Sets the owner and the initial privileges of new outbox objects. scripts/migration copies this block into the
+-- installation script and into each migration that adds objects. It fills in new_names with the names of those objects, and
+-- routines_by_role with the new routines that each kind of role needs.
+--
+-- 1. It gives each new object to the owner of the table outbox, and revokes the privileges of PUBLIC, except on the objects
+--    in keeps_default_privileges. PUBLIC may execute outbox_check_event, because a CHECK constraint of the outbox calls
+--    that function for every role that inserts or changes a row.
+-- 2. It lets the roles that make backups read the new tables, because pg_dump fails if it cannot read a table.
+-- 3. It grants the new routines to the existing relays, monitors and scheduled jobs. The script admin/1_roles.sql decides
+--    what each role may do, but those programs must keep working until an administrator runs that script again.
+--    typical_routine names one routine for each kind of role. A role that may already call that routine is taken to be of
+--    that kind, and gets the new routines for that kind.
+-- 4. It adds the new names to the list in the function outbox_object_names, where the tools of earlier releases look for
+--    our objects.
 DO $block$
 DECLARE
   callers_path CONSTANT text := pg_catalog.current_setting('search_path');

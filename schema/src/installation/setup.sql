@@ -1,3 +1,5 @@
+-- Fails the installation unless the database's encoding is UTF8. Kafka records are sent in UTF-8, and the size of an event
+-- is counted in bytes of that encoding.
 DO $block$
 BEGIN
   IF pg_catalog.getdatabaseencoding() <> 'UTF8' THEN
@@ -9,14 +11,18 @@ BEGIN
 END
 $block$;
 
--- Registers the first outbox, and generates its write functions for this server.
+-- Registers the first outbox, and generates its write functions for this server's version of PostgreSQL. It then creates
+-- the polling relay's table of parked events, and merges the outbox's standard CHECK constraints into one, which makes
+-- writes cheaper.
 INSERT INTO outbox_registry (outbox_table, slot_name, publication_name, shards) VALUES ('outbox', 'outbox', 'outbox', 1);
 SELECT outbox_regenerate('outbox'::regclass);
 SELECT outbox_create_polling('outbox'::regclass);
 SELECT outbox_merge_constraints();
 
--- Vacuum must not truncate the tables whose rows are deleted or replaced in normal operation. outbox_fallback and
--- outbox_held are left out on purpose. They have to shrink, because queries skip them when they have no pages.
+-- Sets vacuum_truncate = off on the tables whose rows are deleted or replaced in normal operation. When vacuum truncates
+-- the empty pages at the end of a table, it takes an exclusive lock, and a standby cancels queries to replay that lock.
+-- outbox_fallback and outbox_held are left out on purpose. Queries skip those two tables when they have no pages, so vacuum
+-- has to shrink them once they are empty.
 SELECT outbox_keep_pages('outbox'::regclass);
 SELECT outbox_keep_pages(kept::pg_catalog.regclass) FROM pg_catalog.unnest(ARRAY[
   'outbox_copies', 'outbox_heartbeat', 'outbox_bookmarks', 'outbox_held_discards', 'outbox_unmarked', 'outbox_copying',

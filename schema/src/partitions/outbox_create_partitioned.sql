@@ -1,3 +1,9 @@
+-- Creates an outbox that is partitioned by day, and returns its table. An administrator calls it for an outbox of RETAINED
+-- events, whose old rows can then be removed by dropping whole partitions.
+--
+-- The function creates the table unless it exists, and the partitions from today (UTC) to days_ahead days later. It then
+-- calls outbox_create, which registers the outbox with slot_name, publication_name and the number of shards, and generates
+-- its write functions.
 CREATE FUNCTION outbox_create_partitioned(
   schema_name text, table_name text, days_ahead integer DEFAULT 7,
   slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, shards integer DEFAULT NULL

@@ -1,7 +1,16 @@
--- Creates the missing daily partitions of an outbox. It finds the missing periods from the bounds of the existing
--- partitions instead of their names, because a user may have created partitions of other lengths. It creates each partition
--- as a new table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which would
--- lock out all writers. The new table is empty, so attaching it scans nothing and needs no CHECK constraint.
+-- Creates the missing daily partitions of an outbox, from first_day to days_ahead days later, and returns how many it has
+-- created. A daily housekeeping job calls it, as does outbox_create_partitioned.
+--
+-- 1. It locks the outbox in SHARE UPDATE EXCLUSIVE mode, so that two concurrent calls do not create the same partitions.
+--    Writers do not wait for that lock, and they do not queue behind a request for it.
+-- 2. It finds the gaps, which are the days or parts of days that no partition covers. It uses the bounds of the existing
+--    partitions instead of their names, because a user may have created partitions that are longer or shorter than a day.
+-- 3. It creates a table named <outbox>_p<yyyymmdd> for each gap. If that name is taken, it appends a number. The table is
+--    created without INCLUDING IDENTITY, because the column "position" gets its values from the identity sequence of the
+--    parent table.
+-- 4. It attaches the table as a partition. The table is empty, so attaching it scans nothing and needs no CHECK constraint.
+--
+-- CREATE TABLE ... PARTITION OF could replace steps 3 and 4, but it would lock out all writers.
 CREATE FUNCTION outbox_create_partitions(
   outbox regclass, days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer

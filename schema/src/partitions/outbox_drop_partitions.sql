@@ -1,5 +1,14 @@
--- Drops the expired partitions of an outbox. The procedure commits after each step, and PostgreSQL does not allow that in a
--- procedure with a SET clause. It therefore does not set search_path.
+-- Drops the expired partitions of an outbox, provided that their events have been delivered. A scheduled housekeeping job
+-- calls it. It raises a warning for each expired partition that it keeps.
+--
+-- - keep is the retention period. A partition expires that long after its upper bound.
+-- - slots names the replication slots that must have confirmed all rows of a partition. Pass an empty array if the outbox
+--   has a polling relay.
+-- - attempts limits the retries when the table is in use. All partitions share this limit, but each gets at least one
+--   attempt. The procedure commits before it sleeps between attempts, so it holds no lock while it sleeps.
+--
+-- The procedure commits after each step, and PostgreSQL does not allow that in a procedure with a SET clause. It therefore
+-- does not set search_path.
 CREATE PROCEDURE outbox_drop_partitions(outbox regclass, keep interval, slots name[], attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -40,8 +49,14 @@ $procedure$;
 COMMENT ON PROCEDURE outbox_drop_partitions(regclass, interval, name[], integer) IS
   'Drops the partitions that ended at least `keep` ago, hold only published rows, and are confirmed by every slot in `slots` (an empty array under polling). A warning explains each expired partition that stays. Attempts to lock the table are half a second apart. It commits after each step, so CALL it outside a transaction block.';
 
--- Records the end of the WAL for each partition whose period has ended, and to which no open transaction can add a row.
--- It first deletes the entries that no longer apply.
+-- Records the current end of the WAL in outbox_partition_ends for each partition that is complete and has no entry there
+-- yet. A partition is complete if its period has ended and no open transaction can add a row to it. A slot that has
+-- confirmed the recorded LSN has therefore confirmed all rows of the partition. outbox_drop_partitions calls this function
+-- before it drops anything.
+--
+-- The function first deletes the outdated entries. An entry is outdated if its table is not a partition any more, or if the
+-- partition's upper bound has changed. It is also outdated if it was recorded under another system identifier or timeline
+-- (the column cluster), as after a restore or a failover.
 CREATE FUNCTION outbox_note_partition_ends(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -71,11 +86,20 @@ $function$;
 
 COMMENT ON FUNCTION outbox_note_partition_ends(regclass) IS 'Part of outbox_drop_partitions.';
 
--- Makes one attempt, in one transaction, to drop a partition. It returns why the partition was kept, and whether to try
--- again. It never waits for long, because all writers queue behind a lock request. It does not even request the lock if a
--- transaction that is older than a second uses the table, because such a transaction may run for much longer. It locks the
--- parent table before the partition, as other statements do, because the opposite order could deadlock. Once it has both
--- locks, nobody can write any more, and it checks again whether the partition has to be kept.
+-- Makes one attempt, in one transaction, to drop the partition "candidate". outbox_drop_partitions calls it, and passes the
+-- slots that must have confirmed the partition's rows. The result kept_because says why the partition was kept, and is NULL
+-- if it was dropped. The result try_again says whether another attempt could succeed soon.
+--
+-- Dropping a partition needs an exclusive lock on the outbox, and all writers queue behind a request for that lock. The
+-- function therefore never waits long for a lock.
+--
+-- 1. It checks whether the partition has to be kept, for example because its events are not known to be delivered.
+-- 2. It returns without requesting the lock if a transaction that is older than a second uses the table. Such a transaction
+--    may go on for much longer, so the request would probably only delay the writers.
+-- 3. It locks the parent table first and then the partition. Other statements lock them in that order too, so the opposite
+--    order could deadlock.
+-- 4. Once it has both locks, nobody can write to the partition any more. It repeats the check of step 1, and drops the
+--    partition if there is no reason to keep it.
 CREATE FUNCTION outbox_drop_partition(
   outbox regclass, candidate regclass, slots name[], OUT kept_because text, OUT try_again boolean
 )
