@@ -1,6 +1,26 @@
 -- Adopts an application's existing outbox table: from then on, a trigger forwards the table's inserts to one of our
--- outboxes. The procedure runs the steps of the adoption, and commits between them. A procedure that commits can have no
--- SET clause to fix its search_path, so the work is done in functions.
+-- outboxes. An operator calls this procedure, directly or with "outboxctl install --adopt".
+--
+-- Terms in this file:
+-- - The "previous relay" is the program that published the table's rows before the adoption.
+-- - A row is "waiting" if the previous relay would still send it.
+-- - To "mark" a row is to set the table's own column for published rows, such as published_at.
+-- - The "mapping" says which column supplies each field of an event.
+-- - A "question" is a doubt about the table that the caller has to resolve, usually with another argument. For example, the
+--   table has a column that delays ("schedules") its rows, but a forwarded row is sent at once.
+--
+-- The procedure works in this order:
+-- 1. It maps the columns, plans the adoption, and rehearses it with changes that it rolls back. Each of these tasks can
+-- refuse the adoption with an error. The procedure catches that error and raises it again, so that the caller sees the
+--    message without the call stack of the nested functions.
+-- 2. It runs the steps "start", "queue", "drain" and "finish" (see outbox_adoption_step), and commits before each step. A
+-- call that only changes the mapping of an adopted table runs only the step "finish" and does not commit, so it can be
+--    part of a migration's transaction.
+--
+-- A first adoption locks the table against writers three times: in the rehearsal, in "start" and in "finish".
+--
+-- PostgreSQL does not allow a procedure that commits to have a SET clause. This procedure therefore cannot fix its
+-- search_path, and leaves the work to functions that can.
 CREATE PROCEDURE outbox_adopt(
   source_table regclass, aggregate_type text DEFAULT NULL, event_type text DEFAULT NULL, columns jsonb DEFAULT NULL,
   header_columns text[] DEFAULT NULL, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL, send_unpublished boolean DEFAULT NULL,
@@ -57,10 +77,19 @@ $function$;
 COMMENT ON PROCEDURE outbox_adopt(regclass, text, text, jsonb, text[], text, text, boolean, regclass, integer, interval, interval, text, text, boolean, boolean, boolean) IS
   'Forwards the inserts of an existing table to an outbox, starting with its waiting rows. It inspects the table and rehearses first, and refuses with a question where the table leaves doubt; dry_run stops after that. waiting is an SQL condition for the rows to send, and order_by lists the columns that order existing rows. send_updates says whether an update of a waiting row is an event. send_early accepts that scheduled rows are sent at once. aggregate_type and event_type are constants for a table without such columns. publication_name defaults to the table''s only publication. The waiting rows and sample_rows others must be valid events. Writers wait at most max_pause behind each attempt to lock the table, and each of the three locks is retried for `timeout`. The caller must also be a member of the table''s owner. It commits, so CALL it outside a transaction block. Call it again to resume, or to change the mapping; omitted arguments keep their values. Several tables can share an outbox.';
 
--- Rehearses the adoption to find what would fail later, and rolls its changes back. It takes the sample rows from the last
--- pages of the table, because those usually hold the newest rows. An adoption can mark each forwarded row by setting the
--- table's own "published" column, and the rehearsal can show that this fails. The adoption then does not mark rows. That
--- changes which unique indexes of the table are a problem, so the function repeats the checks of those indexes.
+-- Rehearses an adoption for outbox_adopt, to find what would fail later, and rolls its changes back. Returns the adoption's
+-- settings, which the rehearsal can change.
+--
+-- 1. It checks that up to sample_rows existing rows are valid events. It takes these rows from the last pages of the table,
+--    because those pages usually hold the newest rows.
+-- 2. It checks that the events that are still unsent are valid, and warns if their order is uncertain.
+-- 3. Unless the triggers are already active, it tests them with a trial row. The trial can show that marking a row fails,
+--    and the adoption then continues without marking. Without marking, other rules decide which unique indexes of the table
+--    are a problem, so the function repeats the checks of those indexes.
+-- 4. It reports in a notice how many rows will be sent and skipped.
+--
+-- For a finished adoption, only step 1 runs. Nothing runs in the state "draining", in which the unsent events have already
+-- been checked and queued. The function rolls a block back by raising and catching the private SQLSTATE OB001.
 CREATE FUNCTION outbox_try_adoption(INOUT adoption outbox_adoptions, sample_rows integer, max_pause interval, timeout interval)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -120,11 +149,16 @@ $function$;
 COMMENT ON FUNCTION outbox_try_adoption(outbox_adoptions, integer, interval, interval) IS
   'Private: rehearses an adoption, reports what it will do, and changes nothing.';
 
--- Warns if the order of the rows that the adoption has to send is uncertain. Rows of one aggregate that have equal values
--- in the ordering columns can be ordered only by their system columns, which are not always reliable. A
--- committed update changes xmin, so different values of xmin do not prove the order of the inserts. An update that was
--- rolled back overwrites cmin, and sets xmax. The rows of one statement are ordered only by their address (ctid), but a
--- small row can go to an earlier page, and CLUSTER moves all rows. The function warns in these cases.
+-- Warns if the order of the waiting rows is uncertain. outbox_try_adoption calls it. If rows of one aggregate have equal
+-- values in the ordering columns, only PostgreSQL's system columns can show which row was inserted first. The function
+-- warns in the three cases in which the system columns are not reliable:
+--
+-- - The rows differ in xmin, the ID of the transaction that wrote the row. A committed update changes xmin, so xmin alone
+--   does not prove the order of the inserts.
+-- - A row has xmax set, and the order by cmin differs from the order by address (ctid). cmin numbers the statements of a
+--   transaction. An update that was rolled back overwrites cmin and sets xmax, so the cmin of such a row may be wrong.
+-- - The rows come from one statement, and either lie on different pages or belong to a clustered table. Only their
+--   addresses order such rows. However, PostgreSQL can put a small row on an earlier page, and CLUSTER moves all rows.
 CREATE FUNCTION outbox_adoption_warn_order(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -162,8 +196,8 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_warn_order(outbox_adoptions) IS
   'Private: warns if neither the columns nor the storage of a table order the waiting rows of an aggregate.';
 
--- Commits, and therefore fails in a transaction block. PL/pgSQL cannot catch that error, but the error shows this
--- procedure's name, which tells the caller what to do.
+-- Commits, and therefore fails if outbox_adopt was called in a transaction block. PL/pgSQL cannot catch that error to
+-- replace it with a clearer one. The error shows this procedure's name, however, so the name tells the caller what to do.
 CREATE PROCEDURE outbox_adopt_must_be_called_outside_a_transaction_block()
 LANGUAGE plpgsql
 AS $procedure$

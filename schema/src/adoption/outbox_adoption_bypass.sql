@@ -1,3 +1,7 @@
+-- Returns a reason why inserts could miss the trigger with which outbox_adopt forwards the rows of the table "source" to an
+-- outbox. The reason is either a rule that redirects the inserts, or a child table that inherits from "source" and is not a
+-- partition. Returns NULL if there is neither. outbox_adoption_findings and outbox_adoption_fault show the reason to the
+-- operator.
 CREATE FUNCTION outbox_adoption_bypass(source regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,22 @@
--- Describes why the inserts of an adopted table (see outbox_adopt) may not be reaching the outbox. If the trigger was
--- missing or the table was replaced, and the adoption does not track which rows it has forwarded, the rows that were
--- inserted without the trigger cannot be identified. The message then asks the operator to send either all rows or none.
+-- Describes why the inserts of an adopted table may not be reaching the outbox. An adopted table is an application's own
+-- table whose inserts a trigger forwards to an outbox (see outbox_adopt). Returns the problem code and the message that the
+-- view outbox_status shows, or NULLs if there is no problem. outbox_plan_adoption, outbox_check_adoptions and
+-- outbox_cleanup_adopted also call this function.
+--
+-- The result is the first of these codes that applies:
+-- - adoption_table_replaced: another table has taken the name of the adopted table.
+-- - adoption_unfinished: outbox_adopt has not finished, or the table was dropped while some of its events were not yet
+--   forwarded.
+-- - adoption_trigger_missing: the trigger is missing or disabled, or was disabled for a while.
+-- - adoption_table_changed: a change of the table, such as a renamed column, conflicts with the adoption.
+-- - adoption_updates_held: updates have changed rows that were already forwarded. The new versions wait in
+--   outbox_adoption_held.
+-- - adoption_nothing_waiting: none of the latest 50 inserts has met the condition that selects the rows to send.
+--
+-- If the trigger was missing or the table was replaced, rows may have been inserted without being forwarded. These rows can
+-- be identified only if the adoption tracks the forwarded rows, either in a column of the table or in outbox_adoption_rows.
+-- Without such tracking, the message asks the operator to send either all rows or none. outbox_plan_adoption applies the
+-- same rule when the operator adopts the table again.
 CREATE FUNCTION outbox_adoption_fault(adoption outbox_adoptions, OUT code text, OUT message text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,17 @@
+-- Examines an application's table whose inserts outbox_adopt forwards, or is about to forward, to an outbox. Returns one
+-- row for each problem that makes this adoption unsafe, or that the operator has to answer with another argument of
+-- outbox_adopt. outbox_adopt uses these findings to refuse an adoption, and outbox_check_adoptions reports them. If
+-- reads_rows is false, the function examines only the table's definition, and not its rows.
+--
+-- The result column "rule" names the kind of problem:
+-- - bypass: inserts can miss the trigger that forwards them.
+-- - id: the table's IDs may not be unique.
+-- - waiting: a column, such as a status, may decide which rows still have to be sent.
+-- - order: the order in which the existing rows have to be sent is in doubt.
+-- - schedule: a column may delay events, but a forwarded event is sent at once.
+-- - waiting-index: forwarded rows would stay in a unique index that is meant for unsent rows, and would conflict with later
+--   inserts.
+-- - updates: a unique index lets a writer update an existing row (an upsert) instead of inserting a new event.
 CREATE FUNCTION outbox_adoption_findings(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (rule text, problem text, hint text)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -62,6 +76,12 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_findings(outbox_adoptions, boolean) IS
   'Private: what makes an adoption unsafe, or needs an answer.';
 
+-- Guesses, for outbox_adoption_findings, which columns may decide the order in which a table's rows have to be sent. It
+-- considers only the "other" columns, which are those that do not supply a field of the event. A column is a candidate in
+-- these cases:
+-- - The database fills it from a sequence or with a transaction ID. These columns are returned first.
+-- - It is a number with a name such as "seq" or "version".
+-- - It is a date or time that is NOT NULL or has a default, and the adoption has no column to order by yet.
 CREATE FUNCTION outbox_adoption_order_columns(adoption outbox_adoptions) RETURNS SETOF text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -77,10 +97,15 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_order_columns(outbox_adoptions) IS
   'Private: the other columns that may decide the order of rows.';
 
--- Checks that the ID column of a table is unique before outbox_adopt, which makes an application's existing table a source
--- of events, uses it for event IDs. A numeric ID without a default
--- is suspect if it is unique only together with other columns, because the application probably counts per aggregate or
--- tenant.
+-- Returns a reason why the values in a table's ID column may not be unique, or NULL if nothing suggests that.
+-- outbox_adoption_findings calls it, because the adoption derives event IDs from that column, and consumers discard an
+-- event with a repeated ID as a duplicate.
+--
+-- A unique index on the ID column alone proves that the IDs are unique. Without such an index, the function looks for two
+-- signs:
+-- 1. Several rows have the same ID. This is checked only if reads_rows is true.
+-- 2. The ID is a number without a default, and is unique only together with other columns. The application then probably
+--    assigns the numbers itself, and counts separately for each aggregate or tenant.
 CREATE FUNCTION outbox_adoption_id_problem(adoption outbox_adoptions, reads_rows boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

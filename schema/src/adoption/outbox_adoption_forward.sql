@@ -1,3 +1,14 @@
+-- Moves the oldest events of an adopted table from outbox_adoption_queue to the outbox, and returns their number in
+-- "forwarded". Events wait in that queue until outbox_adopt has finished. outbox_adopt calls this function, through
+-- outbox_adoption_step, until the queue is empty, and also when it tests the adoption with a trial row.
+--
+-- The function then records that the rows of these events have been forwarded. adoption.tracking says how:
+-- - "marker": it marks the rows, which means that it sets the table's own column for published rows.
+-- - "list": it lists the IDs of the rows in outbox_adoption_rows.
+-- - "none": it records nothing.
+--
+-- If marking fails with a lock timeout or a deadlock, the function raises that error, so that the caller can retry. After
+-- any other failure of marking, the function returns the adoption with a value of "tracking" that does not mark rows.
 CREATE FUNCTION outbox_adoption_forward(INOUT adoption outbox_adoptions, OUT forwarded integer)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

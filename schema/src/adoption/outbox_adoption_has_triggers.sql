@@ -1,7 +1,11 @@
--- Returns whether the triggers that forward an adopted table's inserts still exist and have stayed enabled. outbox_adopt
--- enables these triggers with ENABLE ALWAYS. If someone disables such a trigger and then runs a plain ENABLE
--- TRIGGER, the trigger is in the ordinary enabled state instead. This function therefore also notices a trigger that was
--- disabled for a while.
+-- Returns whether the triggers that forward an adopted table's inserts to the outbox still exist and have stayed enabled,
+-- on the table and on all its partitions. outbox_adopt and outbox_adoption_fault use the result to notice that inserts may
+-- have been missed.
+--
+-- outbox_adopt enables these triggers with ENABLE ALWAYS (tgenabled = 'A'). If someone disables such a trigger and later
+-- runs a plain ENABLE TRIGGER, the ordinary enabled state ('O') replaces ENABLE ALWAYS. This function therefore also
+-- notices a trigger that was disabled for a while. The ordinary state is accepted only for a trigger from before schema
+-- version V13 (trigger_version = 1).
 CREATE FUNCTION outbox_adoption_has_triggers(adoption outbox_adoptions) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

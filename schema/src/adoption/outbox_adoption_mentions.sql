@@ -1,4 +1,5 @@
--- Returns whether SQL code contains a name as a whole word, ignoring case.
+-- Returns whether SQL code contains a name as a whole word, ignoring case. The checks of outbox_adopt use it to find out
+-- whether a constraint, an index or a trigger function refers to a column.
 CREATE FUNCTION outbox_adoption_mentions(code text, name text) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

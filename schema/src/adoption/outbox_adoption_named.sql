@@ -1,3 +1,6 @@
+-- Returns the table that currently has the schema and name that outbox_adopt recorded for an adopted table, or NULL if no
+-- table has that name. adoption.source_table identifies the adopted table by its OID. Callers compare the result with that
+-- OID, to notice that the adopted table was renamed, or that another table has replaced it.
 CREATE FUNCTION outbox_adoption_named(adoption outbox_adoptions) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

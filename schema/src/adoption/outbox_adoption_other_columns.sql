@@ -1,3 +1,15 @@
+-- Returns the columns of an adopted table that do not supply a field of the event. For example, the ID column and the
+-- payload column are left out. The checks of outbox_adopt search the returned columns for signs that a column decides
+-- whether, when or in which order rows are sent.
+--
+-- Each result row describes one column:
+-- - number: the column's number in the table (attnum).
+-- - words: the column's name in lower case, with camelCase converted to snake_case.
+-- - kind: the category of the column's type, which is boolean, enum, time, number, text or other.
+-- - is_optional: the column is nullable and has no default.
+-- - is_header: the adoption sends the column as a header of the event.
+-- - is_counter: the database fills the column from a sequence or with a transaction ID.
+-- - default_value: the column's default expression, as SQL text.
 CREATE FUNCTION outbox_adoption_other_columns(adoption outbox_adoptions)
 RETURNS TABLE (name text, number smallint, words text, kind text, is_optional boolean, is_header boolean, is_counter boolean, default_value text)
 LANGUAGE sql STABLE

@@ -1,11 +1,24 @@
--- Guesses which columns of a table that outbox_adopt examines may decide whether a row still has to be sent. The marker is
--- the column in which the table records that a row is published. A column is a candidate if its name suggests a state, if a
--- check constraint relates it to the marker or lists its values, or if a partial index selects rows by it. Sampled rows can
--- also reveal a candidate: a timestamp that is set in only some of the unmarked rows, or a short value that differs between
--- marked and unmarked rows.
+-- Guesses which columns of an application's table may decide whether a row is "waiting", which means that the row still has
+-- to be sent. If there are such columns, outbox_adopt asks the operator for the condition that selects the waiting rows.
 --
--- Columns in which the previous relay records its attempts are ignored, except for an attempt count, because that relay may
--- give up on a row at some count.
+-- The "marker" is the column in which the table records that a row is published, and a row is "unmarked" if that column is
+-- not set. The function considers only the "other" columns, which are those that do not supply a field of the event. A
+-- column is a candidate in these cases:
+-- 1. Its name suggests a state, as "status" or "cancelled" does.
+-- 2. The table's own rules single it out: a check constraint relates it to the marker or lists its allowed values, or a
+--    partial index selects rows by it.
+-- 3. A sample of the rows reveals it, if reads_rows is true. The sample can reveal a timestamp that is set in some unmarked
+--    rows but is NULL in other rows. It can also reveal a short value that changes with the marker, which means that all
+--    marked rows have one value and no unmarked row has that value.
+-- 4. It is a boolean or an enum, and is not sent as a header.
+--
+-- The relay that published the table before the adoption may note its attempts in columns, such as the last error or a
+-- lock. These columns are ignored, because they do not say whether a row is waiting. The exception is a count of attempts,
+-- because that relay may give up on a row at some count. Such a column is a candidate if a sampled unmarked row has three
+-- or more attempts.
+--
+-- In the result, "description" is the column's name, with its sampled values if there are few. "example" is a sample
+-- condition on the column, for the hint to the operator. is_likely is false if only case 4 applies.
 CREATE FUNCTION outbox_adoption_state_columns(adoption outbox_adoptions, reads_rows boolean) RETURNS TABLE (description text, example text, is_likely boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,11 +1,23 @@
--- Runs one transaction of outbox_adopt, and returns the next step. outbox_adopt adopts an application's existing table,
--- which means that a trigger forwards the table's inserts to an outbox.
+-- Runs one step of outbox_adopt, and returns the next step. Each step is one transaction. outbox_adopt adopts an
+-- application's existing table, which means that a trigger forwards the table's inserts to an outbox. The "previous relay"
+-- is the program that published the table before the adoption.
 --
--- The step "start" commits synchronously, which also flushes all earlier commits. The next step may read the slot of the
--- relay that published the table before the adoption, and a slot shows only commits that have been flushed. The steps
--- "drain" and "finish" mark forwarded rows as published, and so can wait for row
--- locks. Their short lock_timeout makes them give up before PostgreSQL could abort an application's transaction to resolve
--- a deadlock.
+-- 1. "start" locks the table against writers, and creates the trigger. At first, the trigger writes new events to
+--    outbox_adoption_queue.
+-- 2. "queue" adds the events that the previous relay has not published to the front of that queue.
+-- 3. "drain" moves events from the queue to the outbox. This step is repeated until the queue is nearly empty.
+-- 4. "finish" locks the table against writers again, empties the queue, and changes the trigger to write directly to the
+--    outbox.
+--
+-- If a step does not get a lock, the function returns the same step, and outbox_adopt retries it. After the deadline, every
+-- step except "drain" raises an error instead. max_pause limits how long writers wait behind one attempt to lock the table.
+--
+-- The step "start" commits synchronously, which also flushes all earlier commits to disk. This is needed because "queue"
+-- may read the previous relay's replication slot, and a slot shows only flushed commits.
+--
+-- The steps "drain" and "finish" can mark the forwarded rows, by setting the table's own column for published rows. Marking
+-- waits for row locks, and so can deadlock with a writer. These steps therefore use a short lock_timeout. They give up
+-- (yield) before PostgreSQL could choose the writer's transaction as the victim of the deadlock and abort it.
 CREATE FUNCTION outbox_adoption_step(INOUT adoption outbox_adoptions, INOUT step text, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -72,9 +84,13 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_step(outbox_adoptions, text, interval, timestamp with time zone) IS
   'Private: one transaction of outbox_adopt. It returns the same step if it did not get its lock.';
 
--- Creates write functions that are named after the adopted table, and grants the privileges that they and housekeeping
--- need. OutboxWriter and housekeeping can then use that table's name. If the table's ID column has a sequence, the events
--- that these functions write take their ID from that sequence for as long as it exists.
+-- Creates the write functions <table>_write, <table>_append and <table>_emit in the schema of the adopted table. These
+-- aliases call the write functions of the outbox. This function also grants the privileges that the aliases and
+-- housekeeping need. OutboxWriter and housekeeping can then be given the adopted table's name instead of the outbox's name.
+-- The step "finish" calls this function.
+--
+-- If the table's ID column has a sequence, an event that is written through an alias takes its ID from that sequence, for
+-- as long as the sequence exists.
 CREATE FUNCTION outbox_create_aliases(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -136,8 +152,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_aliases(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Reports a finished adoption in a notice. It warns if the previous relay's slot was not taken over, and about other
--- tables in the publication that look like outboxes.
+-- Reports a finished adoption in a notice. The step "finish" calls this function. It also warns in two cases:
+-- - The outbox has not taken over the previous relay's slot, so that slot retains WAL until it is dropped.
+-- - The previous relay's publication has other tables that look like outboxes and are not adopted.
 CREATE FUNCTION outbox_report_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,20 @@
--- Tests the triggers that outbox_adopt is about to create on an application's table, by inserting a trial row and rolling
--- it back. The candidates for that row come from outbox_adoption_trial_rows. Each candidate row is first inserted without
--- the triggers. If
--- that already fails, the row says nothing about the triggers, and the next candidate is tried.
+-- Tests the triggers that outbox_adopt is about to create on an application's table, which forward the table's inserts to
+-- an outbox. The function locks the table against writers, inserts a trial row, and rolls back. outbox_try_adoption calls
+-- it. The candidates for the trial row come from outbox_adoption_trial_rows, which also explains with_history.
+--
+-- A candidate is inserted three times:
+-- 1. Without the triggers (state NULL). If this already fails, the row proves nothing about the triggers, and the next
+--    candidate is tried.
+-- 2. With the triggers of an unfinished adoption (state "queueing"), which write the event to a queue.
+-- 3. With the triggers of a finished adoption (state "done"), which write the event to the outbox.
+--
+-- The next candidate is also tried if the row's event is invalid. Any other failure with the triggers may be caused by
+-- marking, which is setting the table's own column for published rows. If the adoption marks rows, the function turns
+-- marking off in the adoption that it returns, and retries. If the insert fails even without marking, the function refuses
+-- the adoption with an error.
+--
+-- At the end, the function raises and catches the private SQLSTATE OB001. That rolls back the function's subtransaction,
+-- and so releases its locks.
 CREATE FUNCTION outbox_adoption_trial(INOUT adoption outbox_adoptions, with_history boolean, max_pause interval, deadline timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -47,11 +60,20 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial(outbox_adoptions, boolean, interval, timestamp with time zone) IS
   'Private: inserts, forwards and marks one row, and rolls back. If marking fails, the adoption does not mark.';
 
--- Returns statements that insert a trial row. An existing row is known to satisfy the table's constraints, so the first
--- choice is to delete such a row and insert it again. However, even a delete that is rolled back overwrites the row's cmin,
--- which is used to order the unsent rows. To keep that order, the function picks the last unsent row, and runs empty DELETE
--- statements until its own command counter is above that row's cmin. The delete then leaves a higher cmin, so the row stays
--- last. The function also returns an INSERT of an invented row, in case no existing row works.
+-- Returns the candidates for the trial row of outbox_adoption_trial. Each candidate is an array of SQL statements that
+-- insert one row. The candidates come in this order:
+--
+-- 1. The last of the waiting rows, which are the rows that have not been sent yet. The statements delete the row and insert
+--    it again. An existing row is the first choice, because it is known to satisfy the table's constraints.
+-- 2. An invented row. Its INSERT gives explicit values to serial and identity columns, so that the trial takes no value
+--    from a sequence.
+-- 3. A row from the end of the table that is not waiting, which is also deleted and inserted again. This candidate is
+--    returned only if with_history is true.
+--
+-- The trial must not change the order of the waiting rows. That order depends on the system column cmin, which numbers the
+-- commands of a transaction. Even a delete that is rolled back overwrites the row's cmin. The function therefore takes the
+-- last waiting row, and runs empty DELETE statements until the current transaction's command counter is above that row's
+-- cmin. The trial's delete then runs as a later command and leaves a higher cmin, so the row stays last.
 CREATE FUNCTION outbox_adoption_trial_rows(adoption outbox_adoptions, with_history boolean) RETURNS SETOF text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -106,10 +128,18 @@ $function$;
 COMMENT ON FUNCTION outbox_adoption_trial_rows(outbox_adoptions, boolean) IS
   'Private: ways to insert one row into a table, the most realistic first.';
 
--- Runs the statements for one trial row, rolls them back, and returns the error, or NULL if they worked. The statements can
--- be a DELETE followed by an INSERT of the same row. After each statement, this function clears the setting
--- outbox.deleted_*, in which the adoption's trigger notes a deleted row. With that setting left in place, the trigger
--- would take the trial's DELETE and INSERT for an update that moves a row to another partition.
+-- Runs the statements for one trial row of outbox_adoption_trial, and rolls them back. It first creates the triggers that
+-- belong to adoption.state, or no triggers if that state is NULL. Returns NULL if the statements worked, an empty string if
+-- a constraint of the outbox rejected the row's event, and the error message after any other failure.
+--
+-- The statements run with the search_path of the session that called outbox_adopt, because the table's own triggers may
+-- rely on that path.
+--
+-- The statements can be a DELETE followed by an INSERT of the same row. An update that moves a row to another partition
+-- also fires a DELETE and an INSERT. To recognize such a move, the adoption's trigger notes each deleted row of a
+-- partitioned
+-- table in the setting outbox.deleted_*. The trial row does not move, and has to be forwarded as a new insert. This
+-- function therefore clears that setting after each statement.
 CREATE FUNCTION outbox_adoption_attempt(adoption outbox_adoptions, statements text[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

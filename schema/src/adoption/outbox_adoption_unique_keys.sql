@@ -1,3 +1,13 @@
+-- Returns the unique indexes and exclusion constraints of an adopted table and of its partitions. The checks of
+-- outbox_adopt use them to judge whether the table's IDs are unique, whether a writer could upsert, and whether rows can
+-- safely be marked. To "mark" a row is to set the marker, which is the table's own column for published rows.
+--
+-- Each result row describes one index:
+-- - keys: the names of the index's key columns.
+-- - is_partial: the index does not prove that these columns are unique in the whole table. It has a predicate or an
+--   expression, is invalid, or covers only one partition.
+-- - uses_marker: the index's predicate or one of its expressions mentions the marker.
+-- - needs_unmarked: the predicate admits only unmarked rows, so marking a row removes the row from the index.
 CREATE FUNCTION outbox_adoption_unique_keys(adoption outbox_adoptions)
 RETURNS TABLE (index regclass, keys text[], is_partial boolean, uses_marker boolean, needs_unmarked boolean)
 LANGUAGE sql STABLE

@@ -1,12 +1,17 @@
 -- Deletes up to "batch" forwarded rows of an adopted table that are older than the cutoff, and returns their number. An
--- adopted table is an application's own table whose inserts a trigger forwards to an outbox. The function refuses if some
--- inserts are not being forwarded, because the rows may then be unpublished.
+-- adopted table is an application's own table whose inserts a trigger forwards to an outbox (see outbox_adopt).
+-- outbox_cleanup calls this function for such a table. The function raises an error if some inserts are not being
+-- forwarded, because the rows may then be unpublished.
 --
--- outbox_adoption_rows lists the forwarded rows, and, with a NULL fingerprint, the inserts that were skipped because they
--- did not meet the adoption's condition for rows that are to be sent (the argument "waiting" of outbox_adopt). The function
--- also deletes the entries of skipped inserts. If only those entries remained,
--- outbox_adoption_fault would report that no recent insert has met the condition. The function also deletes the entries
--- whose rows are gone, because TRUNCATE and dropping a partition do not fire the trigger that normally deletes them.
+-- An adoption with tracking = 'list' has an entry in outbox_adoption_rows for each forwarded row. It also has an entry,
+-- with a NULL fingerprint, for each skipped insert. An insert is skipped if it does not meet the condition that selects the
+-- rows to send (the argument "waiting" of outbox_adopt). The function also deletes two kinds of entries:
+--
+-- 1. The entries of skipped inserts. Deleting a forwarded row deletes its entry, so only the entries of skipped inserts
+--    could remain. outbox_adoption_fault would then report a wrong condition, because it would seem that no recent insert
+--    has met the condition.
+-- 2. The entries whose rows are gone. A row trigger normally deletes an entry together with its row, but TRUNCATE and
+--    dropping a partition do not fire that trigger.
 CREATE FUNCTION outbox_cleanup_adopted(source regclass, cutoff timestamptz, batch integer) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

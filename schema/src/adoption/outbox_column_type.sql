@@ -1,4 +1,5 @@
--- Returns the base type of a column, or NULL if the column does not exist.
+-- Returns the type of a column, or NULL if the column does not exist. For a column of a domain type, it returns the
+-- domain's base type. The functions behind outbox_adopt use it to examine an application's table.
 CREATE FUNCTION outbox_column_type(source_table regclass, column_name text) RETURNS regtype
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,6 @@
--- Describes for the operator how the rows of an adopted table (see outbox_adopt) become events. The text lists the mapped
--- columns, the columns that are not sent, and what inserts
--- must satisfy.
+-- Returns a text for the operator that describes how the rows of an adopted table become events. The text lists the column
+-- for each field of an event, the columns that are not sent, and the requirements that an inserted row must meet.
+-- outbox_adopt shows the text after a dry run, and when an adoption has finished.
 CREATE FUNCTION outbox_describe_adoption(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

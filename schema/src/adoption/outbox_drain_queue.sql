@@ -1,7 +1,12 @@
--- Moves events from outbox_adoption_queue, where they wait until outbox_adopt has finished, to the outbox. It writes at
--- most 20 batches per call. A batch has only 250 events, because each event can be as large as 900 kB, and the whole batch
--- must fit into one array.
--- An event that is being sent again is skipped if it is still in the outbox, because its ID would violate the primary key.
+-- Moves the oldest events of an adopted table from outbox_adoption_queue to the outbox. Events wait in that queue until
+-- outbox_adopt has finished. Returns the IDs that the rows of these events have in the adopted table.
+-- outbox_adoption_forward and outbox_end_adoption call this function.
+--
+-- One call writes at most 20 batches. A batch has only 250 events, because its payloads are passed to the write function as
+-- one array. Each payload can be as large as 900 kB, and PostgreSQL limits the size of an array.
+--
+-- The queue can hold a resent event, which is an event that has been written to the outbox before. If that event is still
+-- in the outbox table, the function does not write it again, because its ID would violate the table's primary key.
 CREATE FUNCTION outbox_drain_queue(adoption outbox_adoptions) RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

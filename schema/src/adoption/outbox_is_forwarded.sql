@@ -1,3 +1,7 @@
+-- Returns whether a table has the triggers with which outbox_adopt forwards its inserts to an outbox, and whether all of
+-- them are enabled on the table and on its direct partitions. Unlike outbox_adoption_has_triggers, this function checks
+-- only the present state, and does not notice a trigger that was disabled for a while. outbox_try_adoption,
+-- outbox_adoption_fault and outbox_unadopted_tables call it.
 CREATE FUNCTION outbox_is_forwarded(source_table regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,9 @@
+-- Records that rows of an adopted table have been forwarded to the outbox, by listing their IDs in outbox_adoption_rows.
+-- outbox_adopt uses this function if the adoption does not mark forwarded rows in the table itself. Each entry also gets a
+-- fingerprint, which consists of hashes of the row's content and reveals an ID that is later reused.
+--
+-- "condition" is an SQL condition that selects the rows. It refers to the table by the alias "new", and can read the
+-- argument "ids" as the parameter $1.
 CREATE FUNCTION outbox_list_adopted(adoption outbox_adoptions, condition text, ids text[] DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,14 @@
+-- Builds the settings with which outbox_adopt forwards the inserts of the table "source" to an outbox. The function starts
+-- from the stored settings if the table is already adopted, and from new settings if it is not. It then applies the
+-- arguments, and returns the result without storing it. It raises an error if the table cannot be adopted or an argument is
+-- invalid.
+--
+-- "constants" is a JSON object with the values for aggregate_type and event_type that the caller has given instead of
+-- columns. The remaining arguments are those of outbox_adopt. An argument that is NULL keeps its stored value.
+--
+-- The stored order_by can name a column that is gone. Unless the caller has given a new order_by, the function then clears
+-- the stored value instead of failing. The question of how to order the rows is then open again, so outbox_adopt can ask
+-- the operator for order_by as it does for a new table.
 CREATE FUNCTION outbox_map_adoption(
   source regclass, outbox regclass, constants jsonb, columns jsonb, header_columns text[], waiting text, order_by text)
 RETURNS outbox_adoptions
@@ -76,9 +87,12 @@ $function$;
 COMMENT ON FUNCTION outbox_map_adoption(regclass, regclass, jsonb, jsonb, text[], text, text) IS
   'Private: the stored or new adoption of a table, with the arguments that describe its columns.';
 
--- Maps each field of an event to a column of the table that outbox_adopt is adopting, and checks these columns. For a field
--- that is not in "given", it looks for a column with one of the usual names. A JSON null in "given" means that the field
--- has no column.
+-- Returns, for outbox_map_adoption, a JSON object that maps each field of an event to a column of the table. It raises an
+-- error if a required column is missing, or if a column has an unsuitable type.
+--
+-- "given" holds the columns that the caller has named or that are already stored. A JSON null in "given" means that the
+-- field has no column. A field in "constants" has a fixed value, and needs no column. For any other field, the function
+-- looks for a column with one of the usual names, ignoring case and underscores.
 CREATE FUNCTION outbox_map_columns(source_table regclass, given jsonb, constants jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -136,9 +150,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_columns(regclass, jsonb, jsonb) IS 'Private: part of outbox_adopt.';
 
--- Checks the argument header_columns, and converts it to a JSON object that maps each header to its column. Each element of
--- the argument is
--- "column" or "column:header".
+-- Checks the argument header_columns of outbox_adopt, and converts it to a JSON object that maps each header name to its
+-- column. Each element of the argument is either "column:header", or just "column" if the header has the column's name.
+-- outbox_map_adoption calls this function.
 CREATE FUNCTION outbox_map_headers(source_table regclass, header_columns text[]) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -167,6 +181,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_map_headers(regclass, text[]) IS 'Private: part of outbox_adopt.';
 
+-- Checks the argument order_by of outbox_adopt, which is a comma-separated list of column names, each with an optional ASC
+-- or DESC. Returns it as an ORDER BY list in which the names are quoted where necessary. Raises an error if a column does
+-- not exist. outbox_map_adoption calls this function.
 CREATE FUNCTION outbox_adoption_order(source regclass, order_by text) RETURNS text
 LANGUAGE plpgsql STABLE STRICT
 SET search_path = pg_catalog, pg_temp
@@ -192,6 +209,14 @@ $function$;
 
 COMMENT ON FUNCTION outbox_adoption_order(regclass, text) IS 'Private: checks and normalizes the argument order_by.';
 
+-- Checks the argument "waiting" of outbox_adopt, which is the SQL condition that selects the rows to send. Returns the
+-- adoption with the normalized condition in adoption.waiting, and with the columns that the condition reads in
+-- adoption.waiting_columns. outbox_map_adoption calls this function.
+--
+-- To check the condition, the function makes it the predicate of a partial index on an empty copy of the table. PostgreSQL
+-- accepts an index predicate only if it is immutable and reads only its own row, which is also what the forwarding trigger
+-- needs. PostgreSQL then prints the predicate in a form that does not depend on the settings of the caller's session.
+-- Finally, the function raises and catches the private SQLSTATE OB001, which rolls back the copy and its index.
 CREATE FUNCTION outbox_adoption_condition(INOUT adoption outbox_adoptions, waiting text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
