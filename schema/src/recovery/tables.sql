@@ -1,6 +1,13 @@
--- Stores the period that each outbox's possible gap covers. These times have their own table instead of new columns in
--- outbox_registry. Adding a column there would break the cached plans of open database sessions, and would have to wait for
--- a running pg_dump.
+-- Stores the period that each outbox's possible gap covers, if the start of that period is known. outbox_record_gap writes
+-- the row, the view outbox_status shows the period, and outbox_clear_gap deletes the row.
+--
+-- - "since" is the start of the period. Every event up to that time had been delivered.
+-- - "until" is the end of the period. The gap does not affect later events.
+-- - "noted_at" is the value that outbox_registry.possible_gap_at had when "until" was written. If the two times differ,
+--   another gap has been recorded without updating this row. The period then ends at possible_gap_at instead of "until".
+--
+-- These times have their own table instead of new columns in outbox_registry. Adding a column there would break the cached
+-- plans of open database sessions, and would have to wait for a running pg_dump.
 CREATE TABLE outbox_gap_starts (
   outbox_table regclass PRIMARY KEY,
   since        timestamptz NOT NULL,
@@ -13,6 +20,13 @@ COMMENT ON TABLE outbox_gap_starts IS
 COMMENT ON COLUMN outbox_gap_starts.until IS
   'Later events are not missing. It applies while noted_at equals the registry''s possible_gap_at.';
 
+-- Records when each slot was last retired. To retire a slot means to save its undelivered events in tables, and then to
+-- drop the slot on purpose. outbox_forget_slots writes the row. outbox_cdc_precedes_retirement reads it, to recognize a
+-- connector's offset from before the retirement.
+--
+-- The moment is stored both as an LSN (wal_end) and as a time (retired_at). Both values come from the server that had the
+-- slot. The database may later move to another server, for example through a failover or a restore. If the moved database
+-- contains this row, it also contains everything that the original server had committed before the row.
 CREATE TABLE outbox_retirements (
   slot_name  text PRIMARY KEY,
   wal_end    pg_lsn NOT NULL,

@@ -1,6 +1,8 @@
--- Fails unless the batch is at least 1 and the table is an outbox. "batch" and "outbox" are the arguments of the same names
--- that the user has given to a public function. "called" is the name of the public function that the user has called, which
--- error messages show.
+-- Fails unless "batch" is at least 1 and "outbox" is an outbox table. The housekeeping functions and other public functions
+-- call it to validate the arguments that a user has given them.
+--
+-- "batch" is the maximum number of rows that the public function may process in one call. A function that has no such
+-- argument passes 1. "called" is the name of the public function, which the error messages show.
 CREATE FUNCTION outbox_check_arguments(called text, batch integer, outbox regclass) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,3 +1,17 @@
+-- Creates an outbox table with its write functions, adds it to outbox_registry, and returns the table. For an outbox that
+-- is already registered, it changes the slot, the publication or the number of shards. Administrators call it, as do
+-- functions such as outbox_create_partitioned and outbox_change_shards. It does not create the slot or the publication.
+--
+-- 1. It takes an advisory lock. Without the lock, two concurrent calls would both find no table, and both would try to
+--    create it.
+-- 2. It replaces omitted arguments with the registered values. For a new outbox, the slot and the publication are both
+--    named "outbox" by default, and there is one shard.
+-- 3. It checks the names, and creates the table unless the table exists.
+-- 4. It inserts or updates the registry's row. If the slot, the publication or the number of shards changes, the registered
+--    relay changes from "cdc" to "unknown". The write functions also stop writing logical decoding messages, because the
+--    connector of the new slot has not yet declared whether it reads such messages. Open transactions can still commit
+--    messages, so messages_until lets the relay accept them for up to one more day.
+-- 5. It generates the write functions. For a new outbox, it also warns about unexpected privileges.
 CREATE FUNCTION outbox_create(
   schema_name text, table_name text, slot_name text DEFAULT NULL, publication_name text DEFAULT NULL,
   shards integer DEFAULT NULL
@@ -44,6 +58,10 @@ COMMENT ON FUNCTION outbox_create(text, text, text, text, integer) IS
   'Creates and registers an outbox with its write functions, or changes the slot, publication or shard count of an existing one. Names are unquoted, and the table name has at most 56 bytes. Omitted arguments keep their registered values; for a new outbox they are `outbox`, `outbox` and 1. Owner and privileges stay. It does not move events out of a previous slot.';
 
 -- Fails unless the table name, the slot name, the publication name and the number of shards are valid for an outbox.
+-- outbox_create calls it.
+--
+-- With several shards, the name of each shard's slot and publication ends with the shard's index. The last shard has the
+-- highest index and therefore the longest names, so the function checks the length of those names.
 CREATE FUNCTION outbox_check_names(table_name text, slot_name text, publication_name text, shards integer) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -89,13 +107,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_check_names(text, text, text, integer) IS 'Private: part of outbox_create.';
 
--- Creates an empty copy of a table, and returns it. If a table of that name exists, the function checks that it is an
--- outbox with a trusted owner, and returns the existing table instead.
+-- Creates an empty copy of the table "original", and returns the copy. outbox_create calls it, and passes the table
+-- "outbox" that the migrations have created.
 --
--- The existing table can be an outbox of ours, perhaps partitioned or with further columns, or it can be an unrelated
--- table. The write functions run with the privileges of its owner, so the owner must be the current user or the owner of
--- the original table. Only the first nine columns of the original are compared, because any later columns were added by the
--- service.
+-- If a table with the requested name exists, the function returns that table instead. The existing table can be an outbox
+-- of this installation, perhaps partitioned or with further columns, or it can be somebody's unrelated table. The function
+-- therefore checks it first:
+--
+-- 1. Its owner must be trusted ("one of us"), which means the current user or the owner of the original table. The reason
+--    is that the write functions run with the privileges of the table's owner.
+-- 2. It must have the first nine columns of the original, which are the standard columns of an outbox. Later columns of the
+--    original are not compared, because the service has added them for its own use.
+-- 3. It must have the original's CHECK constraints whose names begin with "outbox_", and it must be a logged table.
 CREATE FUNCTION outbox_create_table(original regclass, schema_name text, table_name text) RETURNS regclass
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

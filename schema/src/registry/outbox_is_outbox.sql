@@ -1,5 +1,8 @@
--- Returns whether a relation is an outbox that rows can be written to: a table with the outbox's columns, and not a
--- view or a partition.
+-- Returns whether a relation is an outbox that rows can be written to. It must be a table with the nine standard columns of
+-- an outbox, and must not be a view or a partition. The function does not check whether the table is registered.
+--
+-- The housekeeping functions use it to check their arguments. Queries of outbox_registry use it to skip the rows of tables
+-- that have been dropped.
 CREATE FUNCTION outbox_is_outbox(outbox regclass) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,6 +1,10 @@
 -- Returns the row filter of a shard's publication, in the form in which PostgreSQL prints it, or NULL if a single shard
--- publishes all rows. The sign bit of the hash is cleared, because mod would return a negative shard number for a negative
--- hash. admin/2_publication.sql must use the same expression.
+-- publishes all rows. "shards" is the number of shards, and "shard" is an index that starts at 0. The view outbox_shards
+-- shows the result, and the checks of a publication compare it with the actual filter.
+--
+-- The filter selects rows by a hash of the aggregate ID. It clears the sign bit of the hash, because mod would return a
+-- negative shard index for a negative hash. admin/2_publication.sql, which creates the publications, must use the same
+-- expression.
 CREATE FUNCTION outbox_shard_filter(shards integer, shard integer) RETURNS text
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

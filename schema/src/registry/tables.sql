@@ -1,3 +1,29 @@
+-- Lists the outboxes, each with its slot, its publication and its kind of relay. The write functions are generated from
+-- these rows, and the relays update the rows when they register. These columns need an explanation:
+--
+-- - slot_name and publication_name lack the suffix of a shard. The view outbox_shards has the full names.
+-- - relay is "cdc" or "polling" once a relay of that kind has registered, and "switching" once relays of both kinds have
+--   registered. relay_since is the time at which that value, or the slot, was last changed.
+-- - messages_until is infinity while the relay reads logical decoding messages. Only then does the write function
+--   <table>_emit write such messages. Any other value is a deadline: the relay accepts only the messages that were
+--   committed up to that time.
+-- - publication_entry is the result that the function outbox_publication_entry had at the CDC relay's last check. It
+--   identifies the catalog rows that put the table into its publications. A different result shows that a publication was
+--   changed.
+-- - retired_after is set while the outbox's slot is retired, which means given up on purpose. The script
+--   recovery/retire_slot.sql sets it to the last value of the outbox's column "position", and admin/3_slot.sql clears it.
+--   In between, writers keep every row in the table and flag it as a fallback row.
+-- - possible_gap and possible_gap_at are the reason and the time of the latest possible gap.
+-- - adopted_publication names the publication of an earlier connector, if outbox_adopt took it over together with that
+--   connector's slot. Other programs may need the updates and deletes that it publishes, so outboxctl neither restricts it
+--   to inserts nor drops it.
+-- - publish_errors, publish_error, publish_error_at and quarantined_events hold what the relays report through
+--   outbox_relay_report.
+-- - binary_payloads is true once a relay, or a call of outbox_allow_binary, has declared that the relay can publish binary
+--   payloads and tombstones.
+-- - text_only_relays lists the relays that have declared that they cannot publish binary payloads and tombstones. A CDC
+--   relay is listed under its slot's name, and the polling relay as "polling relay". The write functions refuse such events
+--   while a listed relay serves the outbox. The entry of a former relay has no effect.
 CREATE TABLE outbox_registry (
   outbox_table        regclass    NOT NULL,
   slot_name           text        NOT NULL,

@@ -1,3 +1,5 @@
+-- Lists each shard of each registered outbox, with the full names of its slot and publication, and with the row filter that
+-- its publication must have. Functions that are given a slot use this view to find the slot's outboxes.
 CREATE VIEW outbox_shards AS
 SELECT entry.outbox_table, entry.relay, entry.shards, shard,
        outbox_home.outbox_shard_name(entry.slot_name, entry.shards, shard) AS slot_name,

@@ -1,7 +1,15 @@
--- Creates the trigger that replays a row whose published_at is set to NULL, unless the trigger exists. It is an AFTER
--- trigger with a condition, so that marking a row as published neither locks the row again nor calls a function. The
--- function first takes a lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers
--- do queue behind the lock request of CREATE TRIGGER, so that request times out after 200 ms.
+-- Creates the trigger outbox_replay on an outbox table, unless the trigger exists. When an UPDATE sets a row's published_at
+-- back to NULL, that trigger causes the row to be replayed, which means published again. This function runs whenever
+-- outbox_regenerate generates the outbox's write functions.
+--
+-- The trigger is an AFTER trigger with a WHEN condition, so that marking a row as published neither locks the row again nor
+-- calls a function.
+--
+-- The function takes two locks on the table:
+-- 1. It first requests a SHARE UPDATE EXCLUSIVE lock. That request makes PostgreSQL cancel an autovacuum of the table, and
+--    it blocks no writer while it waits.
+-- 2. CREATE TRIGGER then requests a stronger lock. Writers do queue behind that second request, so it times out after 200
+--    ms.
 CREATE FUNCTION outbox_create_replay_trigger(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -22,8 +30,13 @@ $function$;
 
 COMMENT ON FUNCTION outbox_create_replay_trigger(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Adds an outbox row to the table outbox_unmarked when its published_at is set to NULL. The rows are not replayed at once,
--- because an UPDATE visits rows in any order. Another trigger sends them at commit, in the order of their positions.
+-- Adds an outbox row to the table outbox_unmarked when an UPDATE sets its published_at to NULL. This is the function of the
+-- trigger that outbox_create_replay_trigger creates. It fails if the row is an event that the relay cannot publish, such as
+-- a binary payload for a relay that supports only text. It adds nothing for a polled outbox, because the polling relay
+-- finds unpublished rows by itself.
+--
+-- The rows are not replayed at once, because an UPDATE visits rows in any order. The trigger function
+-- outbox_replay_unmarked sends them at commit, in the order of the column "position".
 CREATE FUNCTION outbox_note_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

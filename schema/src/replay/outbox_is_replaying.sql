@@ -1,3 +1,6 @@
+-- Returns whether an outbox has a running replay, which publishes retained events again. If "row_position" is given, it
+-- returns whether that replay has yet to send the row with this value in the column "position". outbox_cleanup calls it, so
+-- that it does not delete such rows.
 CREATE FUNCTION outbox_is_replaying(outbox regclass, row_position bigint DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

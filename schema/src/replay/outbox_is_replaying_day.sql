@@ -1,4 +1,6 @@
--- Returns whether a row that was created in this period still waits in the replay queue.
+-- Returns whether a running replay, which publishes retained events again, has yet to send a row that was created from
+-- "starts" up to, but not including, "ends". outbox_drop_partitions uses this check for the period of each daily partition,
+-- and keeps a partition that has such a row.
 CREATE FUNCTION outbox_is_replaying_day(outbox regclass, starts timestamptz, ends timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

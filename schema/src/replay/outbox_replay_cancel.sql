@@ -1,3 +1,6 @@
+-- Cancels an outbox's running replay, which publishes retained events again (see outbox_replay_start). It removes the
+-- unsent events from the replay's queue and returns their number, or returns 0 if no replay is running. Operators call it,
+-- directly or with "outboxctl replay --cancel".
 CREATE FUNCTION outbox_replay_cancel(outbox regclass DEFAULT 'outbox') RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,5 @@
+-- Fails if an outbox's retained events cannot be replayed (published again) now. The error contains the reason that the
+-- function outbox_replay_obstacle returns. outbox_replay_start and outbox_replay_step call this check.
 CREATE FUNCTION outbox_replay_check(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,10 @@
+-- Fails if the outbox's relay cannot publish ("carry") one of the events with these IDs. outbox_replay_step and
+-- outbox_note_unmarked call it when they replay events, which means to publish them again.
+--
+-- Only events with the header __connect.outbox.payload are checked. That header marks a binary payload or a tombstone. Such
+-- an event is refused in two cases:
+-- - The relay does not support binary payloads and tombstones.
+-- - The event names its own topic, and that topic is not listed in the relay's setting explicit.topics.
 CREATE FUNCTION outbox_replay_check_payloads(outbox regclass, ids uuid[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,8 @@
+-- Returns the reason why an outbox's retained events cannot be replayed (published again) now, or NULL if they can. The
+-- text is worded to follow "because". The replay functions and "outboxctl replay" call it.
+--
+-- A polled outbox can always be replayed. Under CDC, the replayed events pass through the slot, so the slot must work and
+-- must not have been retired (given up on purpose).
 CREATE FUNCTION outbox_replay_obstacle(outbox regclass DEFAULT 'outbox') RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

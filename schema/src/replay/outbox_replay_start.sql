@@ -1,3 +1,13 @@
+-- Starts a replay, which publishes retained events again, and returns the replay's ID. Operators call it, directly or with
+-- "outboxctl replay". The function only adds the selected events to outbox_replay_queue. The caller must then call
+-- outbox_replay_step repeatedly to send them.
+--
+-- The arguments from "ids" to "until" select the events, as in outbox_replay_events. "label" is only stored in
+-- outbox_replays. A consumer's inbox normally skips a replayed event as a duplicate. If "for_consumer" names a consumer,
+-- that consumer applies the events once more, while all others skip them.
+--
+-- outbox_cleanup does not delete rows that are in the queue, but it cannot see the new entries before this transaction
+-- commits. The function therefore takes an advisory lock that makes outbox_cleanup wait until then.
 CREATE FUNCTION outbox_replay_start(
   ids uuid[] DEFAULT NULL, aggregate_type text DEFAULT NULL, aggregate_id text DEFAULT NULL, event_type text DEFAULT NULL,
   since timestamptz DEFAULT NULL, until timestamptz DEFAULT NULL, outbox regclass DEFAULT 'outbox',

@@ -1,3 +1,15 @@
+-- Sends the next batch of an outbox's running replay, which publishes retained events again (see outbox_replay_start). It
+-- returns the number of events that it took off the queue. The caller, usually "outboxctl replay", commits and calls it
+-- again until it returns 0.
+--
+-- 1. It locks the replay's row in outbox_replays. Concurrent callers therefore take turns, and the events stay in order.
+-- 2. It takes up to "batch" events off the queue, in the order of the column "position", and checks that the relay can
+--    publish them.
+-- 3. It hands the events to the relay. It adds the header outboxReplayId, and outboxReplayFor if the replay is for one
+--    consumer.
+-- 4. It checks that a replay is still possible, and fails if it is not. This check comes after step 3 instead of before it,
+--    because the slot can be lost while large rows are written.
+-- 5. It updates the replay's count of sent events, and marks the replay as completed if the queue is empty.
 CREATE FUNCTION outbox_replay_step(batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -44,9 +56,16 @@ $function$;
 COMMENT ON FUNCTION outbox_replay_step(integer, regclass) IS
   'Hands up to `batch` queued events to the relay, in the order of `position`, and returns how many it took off the queue. Commit, and repeat until it returns 0.';
 
--- Replays rows for the polling relay by inserting copies of them. Under CDC, a replay deletes, reinserts and restores the
--- rows within one transaction. That method would not work here, because the polling relay reads only committed rows, and
--- would see no change. The relay takes the IDs and the creation time of each original from the headers of its copy.
+-- Replays rows for the polling relay by inserting unpublished copies of them, and returns the number of copies.
+-- outbox_replay_step calls it. "ids" and "times" hold the ID and the created_at of each row, and "added" holds the headers
+-- to add.
+--
+-- Under CDC, a replay deletes, reinserts and restores the rows within one transaction. That method would not work here,
+-- because the polling relay reads only committed rows, and would see no change.
+--
+-- Each copy gets a new row ID. The function generates one UUIDv7, and replaces its last eight hexadecimal digits with a
+-- counter. Such consecutive IDs are cheaper to generate and to index than random IDs. The IDs and the creation time of the
+-- original are stored in headers of the copy, and the relay publishes the event with those values.
 CREATE FUNCTION outbox_replay_as_copies(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

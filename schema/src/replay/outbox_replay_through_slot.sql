@@ -1,7 +1,14 @@
--- Replays rows through the slot. The slot carries only inserts, so the function deletes the rows and inserts them again
--- with the added headers. It then restores their original headers with an update. Other transactions see no change, and
--- every version of the connector sends the events with their original IDs. The INSERT sorts the deleted rows first, so all
--- of them are deleted before the first is reinserted.
+-- Replays outbox rows under CDC, which means that it makes the relay publish them again, and returns their number.
+-- outbox_replay_step and outbox_replay_unmarked call it. "ids" and "times" hold the ID and the created_at of each row, and
+-- "added" holds the headers to add, such as outboxReplayId.
+--
+-- The slot delivers only inserts, so the function works as follows:
+-- 1. It deletes the rows and inserts them again with the added headers, in one statement. The INSERT sorts the deleted rows
+--    by "position". That sort has to read all its input first, so all rows are deleted before the first is reinserted. A
+--    row that is too large for the added headers is reinserted without them.
+-- 2. It restores the original headers with an UPDATE, and fails if the UPDATE does not find every row.
+--
+-- Other transactions see no change, and every version of the connector sends the events with their original IDs.
 CREATE FUNCTION outbox_replay_through_slot(outbox regclass, ids uuid[], times timestamptz[], added jsonb) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

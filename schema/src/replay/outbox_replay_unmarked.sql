@@ -1,7 +1,15 @@
--- Publishes the rows again whose published_at this transaction has set to NULL, and which are listed in outbox_unmarked.
--- The trigger runs at commit, once for each listed row. The first call handles all rows of the outbox, so the later calls
--- find nothing to do. Rows that are older than the slot are marked as published here, because outbox_mark_published never
--- marks such rows. outbox_mark_published marks the other replayed rows once the slot has confirmed this commit.
+-- Replays (publishes again) the outbox rows whose published_at this transaction has set to NULL. outbox_note_unmarked has
+-- collected those rows in the table outbox_unmarked. This is the function of that table's deferred trigger, so it runs at
+-- commit, once for each collected row. The first call takes all collected rows of the outbox, and the later calls find
+-- nothing to do.
+--
+-- If the slot works, the function sends the rows through the slot. The rows must then be marked as published again:
+-- - The housekeeping function outbox_mark_published marks most of them, once the slot has confirmed this commit.
+-- - outbox_mark_published never marks a row that is older than the slot, so this function marks those rows itself. A row is
+--   older than the slot if its position is at most the result of outbox_baseline.
+--
+-- If the rows cannot be sent through the slot, the function makes them fallback rows instead. It does not do so while the
+-- outbox's kind of relay is "unknown".
 CREATE FUNCTION outbox_replay_unmarked() RETURNS trigger
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

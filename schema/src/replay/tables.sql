@@ -1,3 +1,12 @@
+-- Lists the running and the ended replays. A replay publishes retained events again. outbox_replay_start inserts the row,
+-- and outbox_replay_step and outbox_replay_cancel update it.
+--
+-- - "id" is sent with each replayed event, in the record header outboxReplayId.
+-- - "for_consumer" names the one consumer that is to apply the events again, or is NULL.
+-- - "events" is the number of events that were queued, and "sent" is the number that have been handed to the relay. If
+--   "sent" is lower in a completed replay, the remaining events were deleted from the outbox before the replay reached
+--   them.
+-- - "rate" is the limit in events per second that outboxctl uses when it resumes an interrupted replay.
 CREATE TABLE outbox_replays (
   id           uuid        NOT NULL,
   outbox_table regclass    NOT NULL,
@@ -24,6 +33,8 @@ COMMENT ON COLUMN outbox_replays.sent IS
 COMMENT ON COLUMN outbox_replays.rate IS
   'The events per second at which outboxctl resumes it; 0 for no limit, NULL for the default. The SQL functions ignore it.';
 
+-- Lists the outbox rows that the running replay of each outbox has yet to send. outbox_replay_start fills the queue, and
+-- outbox_replay_step empties it. Housekeeping does not delete an outbox row while it is listed here.
 CREATE TABLE outbox_replay_queue (
   outbox_table regclass    NOT NULL,
   position     bigint      NOT NULL,
@@ -35,6 +46,10 @@ CREATE TABLE outbox_replay_queue (
 
 COMMENT ON TABLE outbox_replay_queue IS 'Private: the rows that the running replay of each outbox has yet to send.';
 
+-- Lists the outbox rows that an open transaction has "unmarked", by setting their published_at back to NULL so that they
+-- are published again. The trigger function outbox_note_unmarked adds the entries. When the transaction commits,
+-- outbox_replay_unmarked deletes the entries and replays the rows. No entry outlives its transaction, so the table can be
+-- unlogged.
 CREATE UNLOGGED TABLE outbox_unmarked (LIKE outbox_replay_queue INCLUDING INDEXES);
 
 COMMENT ON TABLE outbox_unmarked IS

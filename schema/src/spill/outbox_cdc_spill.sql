@@ -1,6 +1,19 @@
--- Stores the spilled changes of a slot in outbox_held. Each row of that table must belong to an outbox, so a change that
--- names no outbox is stored under one of the slot's outboxes (default_outbox). outbox_cdc_hold does the same for held
--- events.
+-- Stores a batch of spilled changes in outbox_held. A change is an insert or a logical decoding message that "outboxctl
+-- spill" has read from the slot. That command calls this function, and must call outbox_cdc_spill_confirm at the end of the
+-- same transaction.
+--
+-- Each array except "relations" has one element per change:
+-- - "outboxes" holds the OID of the change's table, or 0 if the change belongs to no registered outbox.
+-- - "ids", "lsns" and "transactions" hold the event ID, the LSN and the transaction ID.
+-- - "micros" holds the commit time in microseconds since 1970. For 0, the current time is stored.
+-- - "changes" holds the pgoutput message with the change itself.
+-- - "relation_numbers" holds an index into "relations", which contains the pgoutput messages that describe the tables.
+--
+-- Each row of outbox_held must belong to an outbox. A change that names no outbox is therefore stored under one of the
+-- slot's outboxes (default_outbox). outbox_cdc_hold does the same for held events.
+--
+-- The changes get consecutive numbers in the column "place". The function also clears outbox_spills.relay_session, so that
+-- a connector that connected to the slot before this spill cannot go on reading spilled changes.
 CREATE FUNCTION outbox_cdc_spill(slot text, outboxes bigint[], ids text[], lsns bigint[], transactions bigint[], micros bigint[],
   relation_numbers integer[], relations bytea[], changes bytea[]) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER

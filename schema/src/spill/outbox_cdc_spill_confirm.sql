@@ -1,10 +1,16 @@
--- Records how far a spill has read a slot, before the spill confirms that LSN to the slot. The function locks the slot's
--- row in outbox_spills, and then checks that the spill still holds the slot. If a connector had taken the
--- slot back, that connector would not notice the newly spilled changes.
+-- Records how far "outboxctl spill" has read a slot. The command calls it at the end of each transaction that stores
+-- spilled changes, and afterwards confirms "lsn" to the slot. "sender" is the process ID of the command's WAL sender.
+-- "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
+-- spilled transaction.
 --
--- outbox_reads records what the connector has read from each outbox. Such a row applies only while its relay_lsn, the
--- highest confirmed LSN, equals that in outbox_slots. A spill does not change what the
--- connector has read, so the function updates relay_lsn in both tables.
+-- 1. The function stores the last spilled transaction in the slot's row of outbox_spills, which locks that row.
+-- 2. With that row locked, it checks that the command is still connected to the slot, and fails if it is not. A connector
+--    might have taken the slot back, and that connector would not notice the newly spilled changes.
+-- 3. It records a possible gap if something else has moved the slot. It then raises outbox_slots.relay_lsn, the highest LSN
+--    that was confirmed on behalf of the relay, to "lsn".
+-- 4. It copies the new relay_lsn to outbox_reads. That table records what the connector has read from each outbox, and a
+--    row there applies only while its relay_lsn equals that in outbox_slots. A spill does not change what the connector has
+--    read, so those rows must stay valid.
 CREATE FUNCTION outbox_cdc_spill_confirm(slot text, sender integer, lsn pg_lsn, end_lsn bigint, transaction_id bigint, micros bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,20 @@
+-- Records whether the connector OutboxCdcSource can send spilled events for a slot, and optionally makes the caller the
+-- only reader of those events. The connector calls it with each heartbeat, and whenever it begins a session. A session here
+-- is one connection of the connector to the slot.
+--
+-- Arguments:
+-- - "session" is the ID of the new session, which becomes the only reader. A heartbeat passes NULL, which keeps the current
+--   reader.
+-- - "refusal" is the reason why the connector's configuration rules out spilling, or NULL if spilling is allowed.
+-- - "stored_micros" is the commit time in the connector's stored offset, in microseconds since 1970.
+--
+-- Results:
+-- - "is_offset_stale" is true if spilled changes were waiting when this session, or an earlier session, began with the same
+--   stored offset. Such an offset does not prove that those changes were sent.
+-- - "inherited_until" is the last value of outbox_held.place that was spilled on another PostgreSQL cluster, before the
+--   database moved to this cluster.
+-- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time of the last spilled transaction.
+--   "end_lsn" is NULL if it lies beyond the end of this server's WAL.
 CREATE FUNCTION outbox_cdc_spill_reader(slot text, session uuid, refusal text, stored_micros bigint,
   OUT is_offset_stale boolean, OUT inherited_until bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER

@@ -1,3 +1,12 @@
+-- Returns the state of a slot's spilled changes to "outboxctl spill", or no values if the slot has no row in outbox_spills.
+--
+-- - "first_place" is the sequence number (outbox_held.place) of the first spilled change that still waits, or NULL if none
+--   waits.
+-- - "end_lsn", "transaction_id" and "micros" are the end LSN, the ID and the commit time (in microseconds) of the last
+--   spilled transaction. "end_lsn" is NULL if it lies beyond the end of this server's WAL.
+--
+-- If "is_check" is true, the function also records in outbox_spills.checked_at that the command has checked the slot. It
+-- skips that update if another transaction has locked the row.
 CREATE FUNCTION outbox_cdc_spill_state(slot text, is_check boolean,
   OUT first_place bigint, OUT end_lsn bigint, OUT transaction_id bigint, OUT micros bigint)
 LANGUAGE sql VOLATILE SECURITY DEFINER

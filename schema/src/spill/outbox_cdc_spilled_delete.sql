@@ -1,7 +1,17 @@
--- Deletes the spilled changes that the relay has delivered or held. The changes of a transaction that share an LSN are
--- deleted either all or not at all, because the connector's offset
--- identifies such a change by its number among them. Delivered retained rows that are older than the slot are marked as
--- published here. outbox_mark_published never marks such rows, so they would otherwise be reported as missed.
+-- Deletes a range of a slot's spilled changes from outbox_held. The connector OutboxCdcSource calls it after it has
+-- delivered those changes, or has stored them again as parked or held events.
+--
+-- The column "place" numbers the spilled changes in the order of the slot, with negative values. The range begins above the
+-- place "after" and ends at the place "upto". The function returns the end that it actually used, and the number of deleted
+-- events, not counting heartbeats.
+--
+-- 1. It lowers "upto" if the range would split a group of changes that have the same transaction and LSN. The connector's
+--    offset identifies such a change by its number within the group, so deleting only a part of the group would change
+--    those numbers.
+-- 2. It deletes the changes.
+-- 3. It marks the outbox rows of the delivered RETAINED events as published, if those rows are older than the slot (their
+--    position is at most outbox_marks.baseline). The housekeeping function outbox_mark_published never marks rows from
+--    before a new slot. Without this step, those rows would be reported as missed.
 CREATE FUNCTION outbox_cdc_spilled_delete(slot text, after bigint, INOUT upto bigint, OUT events bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

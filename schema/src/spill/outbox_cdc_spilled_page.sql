@@ -1,3 +1,13 @@
+-- Returns the next page of a slot's spilled changes to the connector OutboxCdcSource, in the order of the slot. The column
+-- "place" is the sequence number of a change, and the page begins above the place "after". The page ends after "max_rows"
+-- changes, or with the change that reaches a total of "max_bytes".
+--
+-- "session" identifies the connector's current connection to the slot, which it has registered with
+-- outbox_cdc_spill_reader. The function fails if a spill has run since then, or if another connection has registered.
+--
+-- In the result, "micros" is the commit time in microseconds since 1970. "change" is the pgoutput message with the change
+-- itself, and "relation" is the pgoutput message that describes its table. Heartbeats are spilled too, and are returned
+-- with NULL in "change".
 CREATE FUNCTION outbox_cdc_spilled_page(slot text, session uuid, after bigint, max_rows integer, max_bytes bigint)
 RETURNS TABLE (place bigint, lsn bigint, transaction_id bigint, micros bigint, relation bytea, change bytea)
 LANGUAGE plpgsql STABLE SECURITY DEFINER

@@ -1,3 +1,9 @@
+-- Returns the sequence number (outbox_held.place) of the first spilled change of a transaction, or NULL if the slot has no
+-- spilled change of that transaction. The transaction is identified by its ID and by its commit time, in microseconds since
+-- 1970.
+--
+-- The connector OutboxCdcSource calls it when it connects to the slot, to find the transaction of its offset among the
+-- spilled changes. The connector then deletes the earlier changes, which it has already delivered.
 CREATE FUNCTION outbox_cdc_spilled_place(slot text, of_transaction bigint, micros bigint) RETURNS bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,13 @@
--- Looks for missed rows, as outbox_missed_rows does, but examines only 1,000 rows per call. The candidates are the
--- unpublished rows that were written before the slot could see them. A candidate is missed unless it is a fallback row or a
--- held event. When the relay calls this function ("advances"), it stores the position after the candidates that are not
--- missed as a bookmark, and the next call continues there. A missed row behind a large backlog is therefore found even if
--- the backlog
--- does not shrink.
+-- Counts an outbox's missed rows, as outbox_missed_rows does, but examines at most 1,000 rows per call. It serves callers
+-- that repeat the check often: the view outbox_status, and the CDC relay with each heartbeat.
+--
+-- The candidates are the unpublished rows that were written before the slot could see them. A candidate is missed unless it
+-- is a fallback row or a held event. "missed" is the number of missed rows among the examined candidates. If "is_finished"
+-- is false, more candidates may follow, so that number is only a lower bound.
+--
+-- Each call starts at a bookmark, which is a stored value of the column "position". Only the relay passes true for
+-- "advances", which moves the bookmark past the candidates that are not missed. A missed row behind a large backlog is
+-- therefore found eventually, even if the backlog does not shrink.
 CREATE FUNCTION outbox_check_missed(outbox regclass, advances boolean, OUT missed bigint, OUT is_finished boolean)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,3 +1,6 @@
+-- Resets the count of quarantined events that the view outbox_status shows, for one outbox or, given NULL, for all
+-- outboxes. It returns whether any count was above zero. An operator calls it after dealing with the events, which ends the
+-- monitor's alert about them. The records in the quarantine topic are not affected.
 CREATE FUNCTION outbox_clear_quarantine(outbox regclass DEFAULT NULL) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,8 @@
--- Returns the number of an outbox's fallback rows, and the creation time of the oldest. Each fallback row has a flag, which
--- is an entry in outbox_fallback. A flag can outlive its row, so the function does not just count the flags, but looks up
--- their rows. Above 10,000 rows, it estimates the number instead.
+-- Returns the number of an outbox's fallback rows and the creation time of the oldest, for the view outbox_status. "shards"
+-- is the outbox's number of shards.
+--
+-- Each fallback row has a flag, which is an entry in outbox_fallback. A flag can outlive its row, so the function does not
+-- just count the flags, but looks up their rows. Above 10,000 rows, it estimates the number instead.
 CREATE FUNCTION outbox_count_fallback(outbox regclass, shards integer, OUT events bigint, OUT oldest timestamptz)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,5 +1,8 @@
--- Estimates a number of rows by counting them in a sample of evenly spaced pages. It does not use the planner's statistics,
--- because they lag behind a growing backlog, and describe the whole table instead of a single outbox.
+-- Estimates how many rows of the table "counted" belong to an outbox and satisfy the SQL expression "condition".
+-- outbox_count_fallback and outbox_count_held call it when there are too many rows to count.
+--
+-- The function counts the rows in a sample of evenly spaced pages. It does not use the planner's statistics, because they
+-- lag behind a growing backlog, and describe the whole table instead of a single outbox.
 CREATE FUNCTION outbox_estimate(counted regclass, outbox regclass, condition text) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,6 +1,18 @@
--- Returns the code and the message of the first problem with an outbox's adopted tables (see outbox_adopt), relay, slot or
--- publication, or NULLs if there is none. A missing or unusable slot is reported only if the outbox is in use, because the
--- migrations always create the table "outbox", even where only other outboxes are used.
+-- Returns the code and the message of the first problem with an outbox, or NULLs if there is none. The view outbox_status
+-- shows the result, and the relays log the message. The function checks, in this order:
+--
+-- 1. The outbox's adopted tables, which are application tables whose new rows a trigger forwards to the outbox.
+-- 2. The state in the registry. It is a problem if a switch between relays is unfinished, if a polled outbox still has a
+--    slot, or if the slot has been retired (given up on purpose).
+-- 3. The slot and the publication of each shard. This takes two calls: outbox_slot_check returns the code, and
+--    outbox_shard_obstacle then returns the explanation. Slots are not transactional, so a slot can change between the two
+--    calls. The second result is newer, so the code is ignored if the second call finds no problem.
+-- 4. Whether the CDC relay's publications include the heartbeat table.
+-- 5. Whether the outbox has missed rows.
+--
+-- A problem of step 3 is reported only if the outbox is in use, which means that it has unpublished rows, has a CDC relay
+-- or is listed in a publication. The reason is that the migrations always create the table "outbox", even in a database
+-- that uses only other outboxes.
 CREATE FUNCTION outbox_find_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,9 @@
--- Counts the missed rows of an outbox. These are the unpublished rows that were written before the slot could see them,
--- which means that their position is at most the result of the function outbox_baseline. Fallback rows and held events do
--- not count, because the relay
--- sends them from the tables.
+-- Returns the exact number of an outbox's missed rows. "outboxctl recover" calls it. It can be slow, because it reads every
+-- unpublished row.
+--
+-- Missed rows are the unpublished rows that were written before the slot could see them, which means that their position is
+-- at most the result of the function outbox_baseline. Fallback rows and held events do not count, because the relay sends
+-- them from the tables.
 CREATE FUNCTION outbox_missed_rows(outbox regclass)
 RETURNS bigint
 LANGUAGE plpgsql

@@ -1,4 +1,5 @@
--- Returns the oldest of an outbox's events in outbox_held that have this state, or no row.
+-- Returns the oldest of an outbox's events in outbox_held that have the state "of_state", such as "parked" or "spilled". It
+-- returns no row if there is no such event. The view outbox_status uses it to report how long events have waited, and why.
 CREATE FUNCTION outbox_oldest_held(outbox regclass, of_state text)
 RETURNS TABLE (committed_at timestamptz, event_id uuid, topic text, reason text)
 LANGUAGE sql STABLE

@@ -1,4 +1,18 @@
--- Computes the rows of the view outbox_status, one for each registered outbox.
+-- Computes the rows of the view outbox_status, one for each registered outbox. The comments on that view describe the
+-- columns. For each outbox, the function does the following:
+--
+-- 1. It finds the first problem, and counts the fallback rows.
+-- 2. It counts the events that the polling relay has parked. For a polled outbox, the same statement also finds the oldest
+--    unpublished row that is not parked, whose age shows whether the relay is late. An operator may be releasing a parked
+--    event for a retry at that moment. One statement has one snapshot, so that event counts either as parked or as late,
+--    but never as both.
+-- 3. For an outbox that is not polled, it uses the heartbeats to find the time up to which the slowest shard has delivered
+--    events.
+-- 4. It adds the parked, held and spilled events of the CDC relay, which are in outbox_held.
+-- 5. It converts the times to ages, and appends the affected period to the text of a possible gap.
+--
+-- The variable waiting_since is the time since which any event may have been waiting. relayed_until is the same time
+-- without the parked events. Neither variable includes the fallback rows.
 CREATE FUNCTION outbox_read_status() RETURNS TABLE(outbox_table text, relay text, slot_name text, publication_name text, shards integer, messages boolean, max_event_age interval, fallback_rows bigint, problem text, possible_gap text, possible_gap_at timestamptz, slots text[], relay_delay interval, heartbeat_age interval, fallback_age interval, parked_events bigint, parked_event_id uuid, parked_reason text, publish_errors bigint, last_publish_error text, last_publish_error_at timestamptz, quarantined_events bigint, problem_code text, fallback_rows_estimated boolean, parked_events_estimated boolean, unfinished_check text)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -108,7 +122,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_status() IS 'Private: part of outbox_status.';
 
--- Returns the time that has passed since a timestamp, or 0 if that is in the future.
+-- Returns the time that has passed since a timestamp, or 0 if the timestamp is in the future. outbox_read_status uses it
+-- for the ages that the view outbox_status shows.
 CREATE FUNCTION outbox_age(since timestamptz) RETURNS interval
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,8 @@
+-- Returns the time up to which a slot has been read, or NULL if that is unknown. This is the time of the newest heartbeat
+-- whose LSN the relay has confirmed to the slot. Heartbeats from another PostgreSQL cluster, and heartbeats with a time in
+-- the future, are ignored.
+--
+-- The view outbox_status computes the relay's delay from the result, and outbox_beat deletes the heartbeats before it.
 CREATE FUNCTION outbox_read_until(slot text) RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,4 +1,5 @@
--- Returns only the message of outbox_find_problem, which the relays log as a warning.
+-- Returns the message of the first problem that outbox_find_problem finds with an outbox, or NULL if there is none. The
+-- relays log that message as a warning.
 CREATE FUNCTION outbox_relay_problem(outbox regclass) RETURNS text
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,8 @@
+-- Adds a relay's new publish errors and quarantined events to the counters in outbox_registry, which the view outbox_status
+-- shows. "errors" and "quarantined" are the numbers since the relay's last report, and "cause" describes the latest error.
+--
+-- The relay passes "outbox" if it knows the table that the events came from. If a CDC relay does not know the table, it
+-- passes "slot" instead, and the numbers are added to every outbox of that slot.
 CREATE FUNCTION outbox_relay_report(outbox regclass, slot text, errors integer, cause text, quarantined integer) RETURNS void
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
