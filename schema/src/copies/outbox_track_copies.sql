@@ -1,7 +1,9 @@
--- Adds a slot to outbox_copying, unless it is already there. The column read_from is the LSN since which the slot has
--- skipped nothing, and normally starts at 0/0. If safety copies exist before the slot is added, they were made for another
--- slot, and this slot cannot be assumed to deliver their events. read_from is then NULL, which means that the LSN is not
--- known yet.
+-- Adds a slot to outbox_copying, the table with each slot's state for safety copies, unless the slot is already there. The
+-- functions that handle heartbeats, spills and the restoring of copies call it before they use that row.
+--
+-- The column read_from is the LSN since which the slot has skipped no WAL, and normally starts at 0/0. If safety copies
+-- exist before the slot is added, they were made for another slot, and this slot cannot be assumed to deliver their events.
+-- read_from is then NULL, which means that the LSN is not known yet.
 CREATE FUNCTION outbox_track_copies(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,15 @@
+-- Holds safety copies, one row for each copied event. The write functions and outboxctl spill insert the copies. If the
+-- slot is lost, recovery restores the undelivered events from them. Recovery also uses this table for temporary rows while
+-- it moves events from a slot into the outbox table.
+--
+-- - lsn orders the copies. It lies at or after the WAL record of the event, and before the commit of the event's
+--   transaction.
+-- - shard is the shard that the event belongs to, and shards is the number of shards that the outbox had when shard was
+--   computed. Both are 0 in the temporary rows of recovery.
+-- - tiebreaker keeps the primary key unique, because two writers can read the same LSN. A writer stores the process ID of
+--   its database session. outboxctl spill stores a negative number.
+-- - event is the event's outbox row as a JSON object, with the column names as keys. When the event is restored, a column
+--   that the object lacks gets its default value.
 CREATE TABLE outbox_copies (
   lsn pg_lsn NOT NULL,
   written_at timestamptz NOT NULL,
@@ -18,6 +30,25 @@ COMMENT ON COLUMN outbox_copies.tiebreaker IS
   'The writer''s process ID, because two can see one LSN. Negative for a copy by outboxctl spill.';
 COMMENT ON COLUMN outbox_copies.event IS 'The row by column name. A column that is missing gets its default.';
 
+-- Holds one row for each slot. The row decides when writers store safety copies, and which copies have to be restored
+-- because the slot cannot deliver their events. "The connector" is the CDC relay that reads the slot.
+--
+-- - system_identifier identifies the PostgreSQL cluster to which the LSNs of the copies belong.
+-- - read_from is the LSN since which the slot has skipped no WAL. The slot delivers the events after that LSN, so only
+--   earlier copies are restored. NULL means that the LSN stays unknown until a connector has started to read the slot.
+-- - acknowledged_at is the time up to which Kafka has acknowledged every record. The connector reports it with its
+--   heartbeats. Writers store copies when that time is too old.
+-- - healthy_age is the age that acknowledged_at can reach while the connector is healthy. Only a connector that deletes the
+--   copies of delivered events sets this column. While it is NULL, writers store no copies.
+-- - relay_cluster is the system identifier and the timeline at the last heartbeat, as outbox_cluster() returns them. A
+--   different timeline shows that a standby has been promoted since. A promotion can undo commits together with their
+--   copies, so the copies then do not prove that no event was lost.
+-- - enabled_at is the time at which the rule for copying last changed. That rule consists of healthy_age and of the delay
+--   that outbox_set_copy_after sets.
+-- - forced_at is set if outboxctl spill could not advance the slot to release its WAL. Writers store copies from that time
+--   on, until acknowledged_at is later than forced_at.
+-- - spilled_at and copied_lsn record the progress of outboxctl spill, which either moves a slot's events into the table
+--   outbox_held or stores safety copies of them.
 CREATE TABLE outbox_copying (
   slot_name text PRIMARY KEY,
   system_identifier bigint NOT NULL,
@@ -48,8 +79,12 @@ COMMENT ON COLUMN outbox_copying.spilled_at IS
 COMMENT ON COLUMN outbox_copying.copied_lsn IS
   'outboxctl spill has copied every transaction that committed before this LSN.';
 
--- These values have their own table instead of a new column in outbox_registry. outbox_entry returns a row of
--- outbox_registry, and on PostgreSQL 18, a database session that has called that function would fail once the row type
+-- Holds the delay that an operator has set for an outbox with outbox_set_copy_after. Writers begin to store safety copies
+-- when Kafka has acknowledged nothing for that long. If copy_after is NULL, that never happens. An outbox that uses the
+-- default delay has no row.
+--
+-- The delay has its own table instead of a new column in outbox_registry, because the function outbox_entry returns a row
+-- of outbox_registry. On PostgreSQL 18, a database session that has called that function would fail once the row type
 -- changes.
 CREATE TABLE outbox_copy_times (
   outbox_table regclass PRIMARY KEY,

@@ -1,3 +1,9 @@
+-- Returns the entries that outbox_held_discards has for a slot and the given event IDs. Such an entry, a "discard",
+-- remembers that an operator has discarded or corrected an event. The CDC relay calls this function so that it can omit the
+-- original event if the slot sends that event again.
+--
+-- The result lsn is the event's LSN as a number. If the event was a fallback row, fallback_of names its outbox as
+-- schema.table, and lsn is only an upper bound for the event's LSN. For any other event, fallback_of is NULL.
 CREATE FUNCTION outbox_cdc_discards_of(slot text, event_ids uuid[]) RETURNS TABLE (lsn bigint, event_id uuid, fallback_of text)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

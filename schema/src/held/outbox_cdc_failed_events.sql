@@ -1,3 +1,9 @@
+-- Lists the parked events of a slot that have "failed a task": Kafka, an SMT or a converter raised an error for the event,
+-- and that error caused the Kafka Connect task to fail. The column outbox_held.is_refused marks these events. The CDC relay
+-- calls this function to schedule automatic retries for some of them.
+--
+-- In the result, place is the event's sequence number in outbox_held, and aggregate_hash identifies its aggregate. attempts
+-- counts the event's failures since an operator last retried it.
 CREATE FUNCTION outbox_cdc_failed_events(slot text) RETURNS TABLE (place bigint, aggregate_hash bigint, reason text, attempts integer)
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

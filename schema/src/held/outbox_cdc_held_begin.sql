@@ -1,9 +1,15 @@
--- Starts a session, which is one run of the relay that holds events for this slot, identified by a UUID. The function also
--- prunes outbox_held_discards, which remembers discarded events in case the relay receives them again. The slot cannot send
--- a change before its restart_lsn again, but a spill may have stored that change in outbox_held, so the entries for such
--- changes are deleted only if the slot has no spilled events. The slot is read before outbox_held, because a spill commits
--- its rows before it advances the
--- slot.
+-- Starts a session of the CDC relay. A session is one connection of the relay to the slot, and is identified by a UUID.
+-- From this call on, outbox_cdc_hold lets only this session store events for the slot in outbox_held.
+--
+-- The function also prunes outbox_held_discards. An entry of that table, a "discard", remembers an event that an operator
+-- has discarded or corrected, in case the slot sends ("repeats") the original again. Two kinds of entry are deleted:
+--
+-- 1. Entries before the slot's restart_lsn, because the slot cannot send those changes again. However, outboxctl spill may
+--    have stored such a change in outbox_held, so these entries are deleted only if the slot has no spilled events (rows
+--    with a negative "place"). A spill commits its rows before it advances the slot. The function therefore reads the slot
+--    first and outbox_held second, so that it cannot miss a concurrent spill.
+-- 2. Entries beyond the end of the WAL. They were restored from another server's dump, and could wrongly match an event
+--    that this server writes later.
 CREATE FUNCTION outbox_cdc_held_begin(slot text, session uuid) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,14 +1,28 @@
--- Stores events in outbox_held, where the column "place" gives their order. After a restart of the relay, the slot sends
--- events again that are already stored, and also earlier events that were still in flight to Kafka. To restore the order
--- of the slot, an event that is already stored is moved to a new place at the end.
+-- Appends the events that the CDC relay cannot send yet to outbox_held. "events" is a JSON array with one object for each
+-- event. Each event gets the next sequence number, its "place". The function returns the last place that was assigned
+-- before this call. The steps are:
 --
--- A fallback row has no LSN, and can be a duplicate of an event that came through the slot. The relay stores a fallback row
--- only while no event is in flight to Kafka, and does not receive it again. A stored fallback row, and the events of its
--- aggregate before it, therefore keep their places. An operator can discard an event after the relay has checked
--- outbox_held_discards for it. If the relay sets unless_discarded, such an event is not stored. Relays before 0.8.0 never
--- check for discards, and must be able to park the event again, so they do not set that field. Discarding a fallback row
--- deletes its flag, which is its row in outbox_fallback. A fallback row that has a flag despite a discard has been replayed
--- since, so it is stored.
+-- 1. It reserves the places. "session" identifies the relay's current connection to the slot. The call fails if another
+--    session has called outbox_cdc_held_begin for the slot since.
+-- 2. It finds each event's outbox by its table name. It uses default_outbox if that table has been renamed or dropped, or
+--    if the event is a logical decoding message that names no outbox.
+-- 3. It moves an event that is already stored to its new place at the end. After a restart of the relay, the slot sends
+--    ("repeats") the stored events again, and also earlier events that were still in flight to Kafka. Those earlier events
+--    may have to be stored too, and moving the stored events behind them restores the order of the slot.
+-- 4. It makes an exception to step 3 for fallback rows. A fallback row has no LSN, and can be a duplicate of a "streamed"
+--    event, which is an event that came through the slot. The relay stores a fallback row only while no event is in flight
+--    to Kafka, and does not receive it again. A stored fallback row therefore keeps its place. If an earlier session stored
+--    it, the events of its aggregate before it keep their places too.
+-- 5. It inserts the remaining events, except those that an operator has discarded. The relay checks outbox_held_discards
+--    itself, but an operator can discard an event after that check. The function therefore repeats the check for each event
+-- that has the field unless_discarded. Relays before 0.8.0 never check for discards, and must be able to park the event
+-- again, so
+--    they do not set that field.
+--
+-- In step 5, a fallback row has no LSN to compare, so the function looks for its flag, which is its row in outbox_fallback.
+-- Discarding a fallback row deletes the flag. A fallback row without a flag was therefore read by the relay before the
+-- discard, and is not stored. If the row has a flag despite the discard, an operator has replayed the event since, and it
+-- is stored.
 CREATE FUNCTION outbox_cdc_hold(slot text, session uuid, events jsonb) RETURNS bigint
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,8 @@
+-- Finds the events in outbox_held that have caused the Kafka Connect task to fail (is_refused), and that an operator has
+-- since released for a retry. It returns their places, which are their sequence numbers, within the given inclusive range.
+--
+-- The CDC relay calls it before it sends held events. An earlier task may have tested such an event on a copy of the SMTs,
+-- so an SMT could drop the event as a duplicate. The relay must then park the event, so that it is not lost.
 CREATE FUNCTION outbox_cdc_retried(slot text, first_place bigint, last_place bigint) RETURNS SETOF bigint
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,15 @@
+-- Returns the name of the physical slot of a standby that has not received the WAL up to "lsn", or NULL if there is none.
+-- The CDC relay and outboxctl spill call it after they have moved events from the logical slot "slot" into a table. The
+-- logical slot may advance only when the standbys have the new rows. If it advanced earlier, a promoted standby would have
+-- the events neither in the slot nor in the table.
+--
+-- Only the standbys that may keep a synchronized copy of the logical slot count. They are recognized in two ways:
+--
+-- - The standby's physical slot is active and has a catalog_xmin. A standby reports a catalog_xmin only if it has logical
+--   slots.
+-- - The standby's physical slot is listed in pg_failover_slots.standby_slot_names or, if "slot" is a failover slot, in
+--   synchronized_standby_slots. A listed slot counts even if it is inactive or missing, because PostgreSQL itself also
+--   waits for such a slot.
 CREATE FUNCTION outbox_cdc_standby_behind(slot text, lsn pg_lsn) RETURNS name
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,12 @@
--- Replaces columns of a parked event with the given values. A corrected event keeps its place in the order of outbox_held,
--- so the later events of its aggregate stay behind it. The
--- slot can send the original event again, so the original is recorded in outbox_held_discards to keep it from being
--- published.
+-- Replaces columns of a parked event with the values in the JSON object "corrections". Operators call it, directly or
+-- through outboxctl. The event stays parked until outbox_release is called.
+--
+-- If the CDC relay has parked the event, the function changes it in outbox_held. The corrected event keeps its place, which
+-- is its sequence number in that table, so the later events of its aggregate stay behind it. The slot can send ("repeat")
+-- the original event again, so the original is recorded in outbox_held_discards to keep it from being published.
+--
+-- If the polling relay has parked the event, the event is listed in the table <outbox>_parked instead. With either relay,
+-- the function also changes the event's row in the outbox table, if that row exists and is unpublished.
 CREATE FUNCTION outbox_correct(event_id uuid, corrections jsonb, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

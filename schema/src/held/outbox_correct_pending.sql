@@ -1,9 +1,16 @@
--- Corrects a batch of undelivered events, and releases them to be sent. A corrected event keeps its place in the order of
--- outbox_held. It also keeps its aggregate_hash, so it stays in order with the events of its original aggregate. The slot
--- can send the original
--- event again, so the original is recorded in outbox_held_discards to keep it from being published. The conditions of the
--- first UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on
--- event_id, whatever the statistics say.
+-- Corrects a batch of undelivered events, and releases them to be sent. outboxctl selects the events from the result of
+-- outbox_pending_events, and passes all batches in one transaction. is_last is true for the last batch. The arrays have one
+-- element for each event. event_ids and lsns identify the events, and new_types and new_ids are the new aggregate types and
+-- aggregate IDs. A NULL in one of the new_ arrays leaves that column of the event unchanged.
+--
+-- 1. It corrects the events in outbox_held. An event keeps its place, which is its sequence number in that table. It also
+--    keeps its aggregate_hash, so it stays in order with the events of its original aggregate. The conditions of this
+--    UPDATE, except for the one on event_id, are wrapped in IS TRUE. The planner can then use only the index on event_id,
+--    whatever the statistics say.
+-- 2. It records the original events in outbox_held_discards. The slot can send ("repeat") an original again, and this entry
+--    keeps the original from being published.
+-- 3. It corrects the unpublished rows in the outbox table.
+-- 4. It calls outbox_resume_repaired, which makes the relays pick up the changes after the last batch.
 CREATE FUNCTION outbox_correct_pending(outbox regclass, event_ids uuid[], lsns bigint[], is_last boolean,
   new_types text[], new_ids text[], new_event_types text[], new_payloads jsonb[], new_headers jsonb[]) RETURNS void
 LANGUAGE plpgsql VOLATILE

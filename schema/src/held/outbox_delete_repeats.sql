@@ -1,8 +1,13 @@
 -- Keeps a fallback row that an operator has discarded, or the original of a corrected fallback row, from being published.
--- It deletes the row's flag, which is the entry in outbox_fallback that tells the relay to publish the row. It also deletes
--- the copy of the same event that came through the slot: after a restart, the relay can have queued that copy behind the
--- fallback row in outbox_held. Such a copy is kept if an operator has corrected the copy itself. The caller has locked
--- outbox_held_slots, so that no relay stores another copy meanwhile.
+-- outbox_resolve_held and outbox_resume_repaired call it. It finds these events in outbox_held_discards, and deletes the
+-- two things that could make the relay send them again:
+--
+-- 1. The row's flag, which is the entry in outbox_fallback that tells the relay to publish the row.
+-- 2. The "copy", which here means a duplicate of the event that came through the slot, and not a safety copy. After a
+--    restart, the relay may have queued that duplicate behind the fallback row in outbox_held. The duplicate is kept if an
+--    operator has corrected the duplicate itself.
+--
+-- The caller has locked the slot's row in outbox_held_slots, so that no relay stores another duplicate meanwhile.
 CREATE FUNCTION outbox_delete_repeats(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,11 @@
--- Returns the code and the message of the first problem with an outbox's held or spilled events: no connector sends
--- them, or their topic is denied, missing, held or unavailable.
+-- Returns the code and the message of the first problem with an outbox's held or spilled events, for the view
+-- outbox_status. Both are NULL if there is no problem. The problems are checked in this order:
+--
+-- 1. held_stranded: there are held or spilled events, but no connector sends them. Spilled events are the rows of
+--    outbox_held with a negative "place".
+-- 2. topic_denied or topic_missing: the connector may not write to the events' topic, or the topic does not exist.
+-- 3. topic_held: several events of a topic have failed, so all events of that topic wait behind a parked event.
+-- 4. topic_unavailable: a partition of the topic has no leader, or too few in-sync replicas.
 CREATE FUNCTION outbox_held_problem(outbox regclass, OUT code text, OUT message text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

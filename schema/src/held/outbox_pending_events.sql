@@ -1,10 +1,13 @@
--- Lists the events of an outbox that are held, or that the polling relay has yet to send. A held event is identified by its
--- ID together with its LSN. The column outbox_held.place, which orders the held events, cannot identify an event, because
--- it changes when the slot sends the event again.
+-- Lists the undelivered events of an outbox in order, without their payloads and headers. outboxctl calls it to show
+-- events, and to select the events to correct or discard. The list has two parts:
 --
--- Unpublished rows are listed only if they are parked or the outbox is polled, because under CDC an unpublished row may
--- already have been sent. If outbox_correct has changed a parked row's aggregate type, the stored reason refers to the old
--- type, so the reason is shown as "corrected".
+-- 1. The events in outbox_held. Such an event is identified by its ID together with its LSN, which is returned as 0 for a
+--    fallback row. The event's sequence number, outbox_held.place, cannot identify it, because that number changes when the
+--    slot sends ("repeats") the event again.
+-- 2. The rows of the outbox table that the polling relay has yet to send. Their LSN is returned as -1. An unpublished row
+--    is listed only if it is parked or the outbox is polled, because under CDC an unpublished row may already have been
+--    sent. If outbox_correct has changed a parked row's aggregate type, the stored reason for parking refers to the old
+--    type, so the reason is shown as "corrected".
 CREATE FUNCTION outbox_pending_events(outbox regclass)
 RETURNS TABLE (event_id uuid, lsn bigint, state text, reason text, aggregate_hash bigint, aggregate_type text, topic text)
 LANGUAGE plpgsql STABLE SECURITY DEFINER

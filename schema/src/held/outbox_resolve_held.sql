@@ -1,11 +1,16 @@
--- Discards held events or releases them for a retry, and returns their IDs. It records a discard in outbox_held_discards,
--- so that the relay omits the event if the slot redelivers it. If event_ids is NULL, a release applies to all parked
--- events, but not to the events that wait for a missing or denied topic. Those have to be named by their IDs.
+-- Discards events in outbox_held, or releases them for a retry, and returns their IDs. outbox_discard and outbox_release
+-- call it. It applies to parked events, and to events that wait for a missing or denied topic. The steps are:
 --
--- It first increments the counter outbox_held_slots.operator_changes, which makes the relay read all its held events again.
--- That update comes first so
--- that the tables are locked in the same order as in outbox_cdc_hold. The safety copies of the resolved events are deleted,
--- because recovery would restore a discarded event, or the original of a corrected event, from its copy.
+-- 1. It increments the counter outbox_held_slots.operator_changes. When the CDC relay sees the new number, it reads all its
+--    held events again. This update comes first so that the tables are locked in the same order as in outbox_cdc_hold, the
+--    function with which the relay stores events.
+-- 2. If "discard" is true, it deletes the events. It records them in outbox_held_discards, so that the relay omits them if
+--    the slot redelivers them.
+-- 3. If "discard" is false, it releases the events by changing their state to 'queued'. If event_ids is NULL, it releases
+--    all parked events, but not the events that wait for their topic. Those have to be named by their IDs.
+-- 4. It calls outbox_delete_repeats, which keeps the relay from sending a discarded or corrected fallback row again.
+-- 5. It deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a discarded event,
+--    or the original of a corrected event, from its copy.
 CREATE FUNCTION outbox_resolve_held(outbox regclass, event_ids uuid[], discard boolean) RETURNS uuid[]
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

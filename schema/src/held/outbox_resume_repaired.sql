@@ -1,7 +1,18 @@
--- Finishes a batch of corrected or discarded events by deleting their safety copies, from which recovery would otherwise
--- restore the discarded or uncorrected events. After the last batch, it also makes the CDC relay read its held events
--- again, and releases the changed events that the polling relay has parked. These two steps take locks that block the
--- relays, which is why they are left to the last batch.
+-- Finishes a batch of outbox_correct_pending or outbox_discard_pending. is_last is true for the last batch of the
+-- transaction.
+--
+-- For every batch, it deletes the events' safety copies. Recovery after the loss of the slot would otherwise restore a
+-- discarded event, or the original of a corrected event, from its copy. Two more steps take locks that block the relays, so
+-- they run only after the last batch:
+--
+-- 1. It increments outbox_held_slots.operator_changes, which makes the CDC relay read its held events again. It also calls
+--    outbox_delete_repeats, which keeps that relay from sending a discarded or corrected fallback row again.
+-- 2. It releases the changed events that the polling relay has parked, by deleting their entries from <outbox>_parked.
+--    Until this transaction commits, the relay sees the old rows and can still park them. The function locks that table
+--    first, so that it also deletes those new entries.
+--
+-- Step 2 recognizes a changed row by its xmin, which equals the ID of the current transaction. All batches must therefore
+-- share one transaction, and must not use savepoints, under which a row would get the ID of a subtransaction.
 CREATE FUNCTION outbox_resume_repaired(outbox regclass, event_ids uuid[], is_last boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,26 @@
+-- Holds the events that Kafka has not acknowledged, but that the slot may advance past because they are stored here. The
+-- CDC relay (OutboxCdcSource) stores parked and held events in this table, and outboxctl spill stores spilled events.
+--
+-- - place is the event's sequence number, which rises in the order in which the slot delivers events. Spilled events are
+--   numbered separately, with negative numbers.
+-- - event_id is the event's ID. A malformed logical decoding message contains no event, so it gets a generated substitute
+--   ID.
+-- - lsn lets the relay recognize the event if the slot sends ("repeats") it again, for example after a restart. It is NULL
+--   for a fallback row, which the relay reads from the outbox table.
+-- - stored_lsn is set for a fallback row, and is the end of the WAL at the time when the row was stored here. The slot may
+--   also deliver the insert of that row. This duplicate, "the slot's copy", has an LSN before stored_lsn.
+-- - aggregate_hash is a hash of the aggregate type and ID. It does not change if an operator corrects those values. Events
+--   with the same hash are sent in the order of place.
+-- - is_refused is true if the event has caused the Kafka Connect task to fail, through an error in Kafka, an SMT or a
+--   converter. It stays true when an operator releases the event for a retry.
+-- - holds_topic is true if this event caused such a failure within ten minutes after another event of the same topic did.
+--   All events of the topic then wait for as long as this event is parked.
+-- - column_names, column_types and column_texts contain those columns of the outbox row that the publication includes. For
+--   a malformed logical decoding message, they contain the message's prefix and content instead.
+-- - change is the raw pgoutput message of a spilled event. For an Insert message, the column "relation" has the Relation
+--   message that describes the table. Heartbeats are spilled too, because the offset that Kafka Connect has stored for the
+--   connector can refer to a heartbeat.
+--
 -- This table deliberately has no column named aggregate_type. Programs that read a publication of all tables recognize an
 -- outbox by that column, and must not mistake this table for an outbox.
 CREATE TABLE outbox_held (
@@ -60,6 +83,16 @@ COMMENT ON COLUMN outbox_held.column_texts IS
 COMMENT ON COLUMN outbox_held.change IS
   'For a spilled event, the Insert or Message of pgoutput, protocol version 1, in UTF-8 and UTC. An insert has its Relation message in relation. Heartbeats are spilled too, because an offset can name one.';
 
+-- Holds one row for each slot whose connector has been configured to park events in outbox_held.
+--
+-- - relay_session identifies the relay's current session, which is one connection to the slot. Only that session may add
+--   held events.
+-- - is_served is true if the connector that wrote the latest heartbeat sends ("releases") the held events. If it is false,
+--   those events stay in outbox_held.
+-- - last_place is the last sequence number that was assigned for outbox_held.place. session_place is the value that
+--   last_place had when the current session began.
+-- - operator_changes is incremented when an operator retries or discards events. The relay then reads its held events
+--   again.
 CREATE TABLE outbox_held_slots (
   slot_name text PRIMARY KEY,
   relay_session uuid NOT NULL,
@@ -74,6 +107,15 @@ COMMENT ON COLUMN outbox_held_slots.is_served IS
   'Whether the connector that wrote the latest heartbeat releases held events.';
 COMMENT ON COLUMN outbox_held_slots.session_place IS 'last_place when relay_session began.';
 
+-- Remembers the events that an operator has discarded or corrected. The slot, or the events that were spilled from it, can
+-- deliver ("repeat") the original event again, and the relay must then omit it. For a corrected event, the relay sends the
+-- corrected version in outbox_held instead.
+--
+-- An entry normally matches only the change with the same event ID and LSN. If an operator later replays the event, the new
+-- change has another LSN, and is published.
+--
+-- A fallback row has no LSN. Its entry names the outbox in fallback_of, and has the value of outbox_held.stored_lsn in lsn.
+-- That entry matches every change of that outbox with the same event ID and a lower LSN.
 CREATE TABLE outbox_held_discards (
   slot_name text NOT NULL,
   lsn pg_lsn NOT NULL,

@@ -1,6 +1,9 @@
--- Returns the outbox's baseline: the value of the column "position" above which every row was written after the slot
--- existed, so that the slot has seen it. The result is NULL if no baseline is recorded, or if the recorded baseline belongs
--- to another server, slot, publication or number of shards.
+-- Returns the outbox's baseline, which is a value of the column "position". Every row above the baseline was written after
+-- the slot was created, so the slot has seen that row. outbox_mark_published marks only those rows as published. Other
+-- callers, such as outbox_resend, use the baseline to find the rows that the slot may have missed.
+--
+-- The result is NULL if no baseline is recorded, or if the recorded baseline belongs to another server, slot, publication
+-- or number of shards.
 CREATE FUNCTION outbox_baseline(outbox regclass, slot name, publication name, shards integer) RETURNS bigint
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,7 +1,10 @@
--- Returns the LSN that the slots of all shards have confirmed. It is NULL if a slot has skipped changes, or if a shard
--- has no slot. If a shard has no slot, the LSN of the remaining shards would be misleading: the missing shard may be behind
--- them, so
--- its rows up to that LSN may not have been published.
+-- Returns the LSN that the slots of all shards have confirmed, which is the lowest of their values of confirmed_flush_lsn.
+-- "slot" is the name from which the shards' slot names are derived. outbox_mark_published and outbox_change_shards use the
+-- result to find out how far the relays have published.
+--
+-- The result is NULL if a slot has skipped changes, because something other than the relay has advanced or recreated it. It
+-- is also NULL if a shard has no slot. That shard may be behind the others, so its rows up to their LSN may not have been
+-- published.
 CREATE FUNCTION outbox_confirmed(slot name, shards integer) RETURNS pg_lsn
 LANGUAGE sql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,12 @@
--- Discards an outbox's baseline, the position above which the slot is assumed to have seen every row, if that assumption no
--- longer holds. This happens in two cases. In the first, there are fallback rows above the baseline and no relay has
--- registered, which is the case if Debezium's PostgresConnector reads the slot. That connector does not publish fallback
--- rows, and these rows are the only sign that its slot was recreated. In the second case, a table that already had rows
--- above the baseline was attached as a partition. No slot has seen those rows.
+-- Deletes an outbox's row in outbox_marks if that row is stale, and returns whether it did so. outbox_mark_published and
+-- outbox_resend call it before they rely on the row. The row contains the baseline, which is the value of the column
+-- "position" above which the slot is assumed to have seen every row. That assumption is wrong in two cases:
+--
+-- 1. There are fallback rows above the baseline, and no relay has registered. No relay registers if Debezium's
+--    PostgresConnector reads the slot. That connector does not publish fallback rows, and these rows are the only sign that
+--    its slot was recreated.
+-- 2. A table that already had unpublished rows above the baseline was attached as a partition. No slot has seen those rows.
+--    They are recognized by an xmin that is at least as old as that of the partition's entry in pg_inherits.
 CREATE FUNCTION outbox_discard_stale_marks(outbox regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

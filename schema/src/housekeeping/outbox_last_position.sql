@@ -1,5 +1,6 @@
--- Returns the last position that the outbox's sequence has handed out. It does not use max(position), because rows that
--- are not committed yet have positions too.
+-- Returns the last value that the sequence of the outbox's column "position" has handed out. Housekeeping, recovery and the
+-- CDC relay's checks use it to find out how far writers have got. The function does not use max(position), because that
+-- would miss the positions of rows that are not committed yet.
 CREATE FUNCTION outbox_last_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp

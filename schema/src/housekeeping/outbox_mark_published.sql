@@ -1,3 +1,9 @@
+-- Sets published_at of the retained rows that the CDC relay has published, and returns their number. This is called
+-- marking. Housekeeping jobs call this function regularly, because outbox_cleanup deletes only marked rows. Each call marks
+-- the rows that the previous call recorded, and records up to "batch" more. outbox_mark_rows, below, does that work.
+--
+-- Nothing is marked if the outbox is polled, because the polling relay marks its rows itself. Nothing is marked either if
+-- the recorded state turns out to be stale, or if outbox_marks_await_read says that marking has to wait.
 CREATE FUNCTION outbox_mark_published(
   batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -22,10 +28,12 @@ $function$;
 COMMENT ON FUNCTION outbox_mark_published(integer, regclass, name, name, integer) IS
   'Sets published_at of the retained rows that the previous call recorded, if the slot has confirmed them, and records up to `batch` more. Returns how many it marked, and logs a warning if it cannot mark. It does nothing for a polled outbox. Slot, publication and shards default to the registered ones.';
 
--- Returns whether marking has to wait, because the relay has not yet read a row or a probe of this outbox that is newer
--- than the rows to be marked. It returns false on a standby, so that outbox_mark_published goes on to its first write. That
--- write fails with the error for
--- a read-only transaction, by which schedulers recognize a standby.
+-- Returns whether outbox_mark_published has to wait before it marks the rows that its previous call recorded. It has to
+-- wait until the CDC relay has read a newer row or probe of this outbox, which shows that the outbox's inserts still arrive
+-- through the slot.
+--
+-- The function returns false on a standby, so that outbox_mark_published goes on to its first write. That write fails with
+-- the error for a read-only transaction, by which job schedulers recognize a standby.
 CREATE FUNCTION outbox_marks_await_read(outbox regclass) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -44,17 +52,24 @@ $function$;
 COMMENT ON FUNCTION outbox_marks_await_read(regclass) IS
   'Private: whether OutboxCdcSource has yet to read a row or probe that is newer than the rows waiting to be marked.';
 
--- Marks rows as published, and returns their number. It marks the rows that the previous call recorded, and records the
--- next batch. It
--- needs two
--- phases, because no row says when it was committed. One call records the visible rows, and then reads the end of the WAL,
--- so the commits of all these rows lie before that LSN. A later call marks the rows once the slot has confirmed that LSN.
--- See
--- docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
+-- Marks rows as published for outbox_mark_published, and returns their number. Marking a row takes two calls, because a row
+-- does not record the LSN of its commit. One call records the visible rows and then the end of the WAL, so the commits of
+-- all these rows lie before that LSN. This record, the "note", is stored in outbox_marks. A later call marks the rows once
+-- the slot has confirmed the noted LSN. See docs/development/rationale.md#why-does-outbox_mark_published-need-two-calls.
 --
--- A recorded LSN beyond the current end of the WAL comes from another server or timeline, and is ignored. Held events must
--- not be marked. outbox_held is read only after the slot's position, because the relay stores a held event there before it
--- lets the slot advance past the event.
+-- 1. If the slot or the publication cannot deliver events, the function deletes its state and logs a warning.
+-- 2. If there is no valid baseline, it only records one. The baseline is the value of the column "position" above which the
+--    slot has seen every row.
+-- 3. It locks the outbox's row in outbox_marks. If a concurrent call has that lock, it returns 0 and leaves the work to
+--    that call.
+-- 4. It ignores the note if the noted LSN lies beyond the current end of the WAL. Such an LSN comes from "another history",
+--    that is, from another server or timeline. For any other note, it returns 0 unless the slot has confirmed the noted
+--    LSN.
+-- 5. It marks the noted rows, except those whose events are in outbox_held and so have not been published. It reads
+--    outbox_held only after it has read the slot's position, because the relay stores a held event there before it lets the
+--    slot advance past the event.
+-- 6. It notes the next batch of unpublished rows above the baseline. It reads the end of the WAL in a separate, later
+--    statement, so that the LSN is read after the snapshot in which those rows were visible.
 CREATE FUNCTION outbox_mark_rows(batch integer DEFAULT 10000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql

@@ -1,8 +1,10 @@
--- Records a new baseline for an outbox, which is the position above which the slot has seen every row. It also clears the
--- list of rows that outbox_mark_published was about to mark. The position is read
--- after the caller has seen the slot, so a row with a higher position is committed after the slot was created. If the
--- publication has been dropped since the caller checked it, the function records no baseline, and deletes the earlier
--- baseline.
+-- Records a new baseline for an outbox in outbox_marks. The baseline is the value of the column "position" above which the
+-- slot has seen every row. The function also clears the list of rows that outbox_mark_published was about to mark as
+-- published. Its callers include outbox_mark_published, outbox_resend and the registration of the CDC relay.
+--
+-- The caller must already have checked that the slot and the publication exist. The position is read after that check, so
+-- any row with a higher position is committed after the slot was created. If the publication has been dropped since the
+-- check, the function records no baseline, and deletes the earlier baseline.
 CREATE FUNCTION outbox_start_marks(outbox regclass, slot name, publication name, shards integer) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

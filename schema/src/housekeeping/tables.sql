@@ -1,5 +1,25 @@
--- This small, frequently updated table lets outbox_mark_published distinguish the rows that the current slot has seen from
--- the rows that were written before that slot was created.
+-- Holds the state of outbox_mark_published, the function that sets published_at of ("marks") the retained rows that the CDC
+-- relay has published. This small, frequently updated table has one row for each outbox. It lets the function distinguish
+-- the rows that the current slot has seen from the rows that were written before that slot was created.
+--
+-- A row is valid only while these four columns match the current setup:
+--
+-- - system_identifier identifies the PostgreSQL server. If a dump is restored to another server, the row does not apply
+--   there.
+-- - slot_name is the slot that the row applies to.
+-- - shards is the number of slots that share the outbox's events. If there are several, each slot is named
+--   <slot_name>_<shards>_<index of the shard>.
+-- - publication_entry lists the OIDs and versions (xmin) of the catalog rows that put the table into the publication. These
+--   values change if the publication is altered, or if the table is removed from it and added again. Events that were
+--   written in between may not have been published.
+--
+-- The remaining columns record the progress:
+--
+-- - baseline is the last value that had been assigned to the outbox's column "position" at a time when the slot was known
+--   to exist. Rows up to that position may have been committed before the slot was created, so they are never marked.
+-- - noted_positions lists the unmarked rows that were visible to the previous call of outbox_mark_published.
+-- - noted_lsn is the end of the WAL, which that call read afterwards. The commits of all noted rows lie before this LSN, so
+--   the rows have been published once the slot has confirmed it.
 CREATE TABLE outbox_marks (
   outbox_table      regclass NOT NULL,
   system_identifier bigint   NOT NULL,

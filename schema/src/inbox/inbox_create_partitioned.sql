@@ -1,5 +1,7 @@
--- Converts the inbox to a table with daily partitions. The existing table becomes the default partition, so no row is
--- moved.
+-- Converts the inbox to a table with daily partitions, and creates the partitions for today and the next days_ahead days.
+-- An operator calls it. The partition key is message_id, which works because a UUIDv7 begins with a timestamp. The existing
+-- table becomes the default partition, so no row is moved. The new parent table gets the owner and the privileges of the
+-- existing table.
 CREATE FUNCTION inbox_create_partitioned(days_ahead integer DEFAULT 7) RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

@@ -1,7 +1,15 @@
--- Creates the missing daily partitions of the inbox. It creates each partition as a new table, and then attaches it. It
--- does not use CREATE TABLE ... PARTITION OF, which would
--- lock out all consumers. Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each
--- partition directly. This grant is omitted if the inbox has row-level security, which a direct read would bypass.
+-- Creates the missing daily partitions of the inbox, and returns their number. inbox_create_partitioned calls it, and a
+-- scheduled job should call it daily.
+--
+-- The function first locks the inbox in SHARE UPDATE EXCLUSIVE mode, so that two concurrent calls do not try to create the
+-- same partitions. That mode does not conflict with the locks of consumers, so they are not blocked while the function
+-- holds the lock or waits for it.
+--
+-- It creates each partition as a separate table, and then attaches it. It does not use CREATE TABLE ... PARTITION OF, which
+-- would lock out all consumers.
+--
+-- Roles that can read the inbox also get SELECT on the partition, because pg_dump reads each partition directly. This grant
+-- is omitted if the inbox has row-level security, because a direct read of the partition would bypass the inbox's policies.
 CREATE FUNCTION inbox_create_partitions(
   days_ahead integer DEFAULT 7, first_day date DEFAULT (now() AT TIME ZONE 'UTC')::date
 ) RETURNS integer

@@ -1,3 +1,7 @@
+-- Drops the empty daily partitions of the inbox whose day ended at least 24 hours ago. A scheduled job should call it
+-- daily. If other transactions are using the inbox, the procedure retries after half a second. It commits before it sleeps,
+-- so it holds no lock meanwhile. "attempts" limits the failed attempts for all partitions together, but every partition is
+-- tried at least once.
 CREATE PROCEDURE inbox_drop_partitions(attempts integer DEFAULT 20)
 LANGUAGE plpgsql
 AS $procedure$
@@ -30,9 +34,12 @@ $procedure$;
 COMMENT ON PROCEDURE inbox_drop_partitions(integer) IS
   'Drops the empty partitions of past days. It locks the inbox briefly, with attempts half a second apart. It commits after each step, so CALL it outside a transaction block. Run it daily.';
 
--- Makes one attempt, in one transaction, to drop an empty partition. It returns why the partition was kept, or NULL. It
--- never waits for long, because all consumers queue behind a lock request. It does not even request the lock if a
--- transaction that is older than a second uses the inbox, because such a transaction may run for much longer.
+-- Makes one attempt, in one transaction, to drop an empty partition for inbox_drop_partitions. It returns NULL if it has
+-- dropped the partition, and otherwise the reason why it kept the partition.
+--
+-- Dropping needs an exclusive lock on the inbox, and all consumers queue behind a request for that lock. The function
+-- therefore waits at most 100 ms for a lock. It does not even request the lock if a transaction that is older than a second
+-- uses the inbox, because such a transaction may run for much longer.
 CREATE FUNCTION inbox_drop_partition(candidate regclass) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'

@@ -1,3 +1,5 @@
+-- Returns the lower bound of all UUIDv7 values with the given timestamp: the milliseconds since 1970 in the first 48 bits,
+-- followed by zeros. inbox_create_partitions uses it for the bounds of the daily partitions.
 CREATE FUNCTION inbox_first_id(moment timestamptz) RETURNS uuid
 LANGUAGE sql STABLE STRICT
 SET search_path = pg_catalog, inbox_home, pg_temp

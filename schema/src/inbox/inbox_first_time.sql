@@ -1,3 +1,6 @@
+-- Records one message ID in the inbox, and returns true if the ID is new for this consumer, or false for a duplicate. A
+-- consumer calls it in the transaction that applies the message. inbox_record returns the IDs that were already recorded,
+-- so an empty result means that the ID is new.
 CREATE FUNCTION inbox_first_time(consumer text, message_id uuid) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

@@ -1,3 +1,5 @@
+-- Returns the timestamp of a UUIDv7, whose first 48 bits are the milliseconds since 1970. inbox_partitions uses it to
+-- convert the bounds of a partition to times.
 CREATE FUNCTION inbox_id_time(id uuid) RETURNS timestamptz
 LANGUAGE sql STABLE STRICT
 SET search_path = pg_catalog, inbox_home, pg_temp

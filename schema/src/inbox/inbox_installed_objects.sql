@@ -1,6 +1,10 @@
--- Lists the objects that the inbox migrations have created. scripts/migration generates the list. The list is kept in a
--- function instead of a table, because tests truncate tables and a dump can omit their rows.
--- A signature is the argument types of a routine, or the columns of a table or view.
+-- Lists the tables and routines that the inbox migrations have created, for the code that manages their privileges.
+-- scripts/migration generates the list. The list is kept in a function instead of a table, because tests truncate tables,
+-- and a dump can omit the rows of a table.
+--
+-- In the list, the signature is the argument types of a routine, or the columns of a table or view. The result columns
+-- "relation" and "routine" refer to the installed object with that name and signature. Both are NULL if there is no such
+-- object.
 CREATE FUNCTION inbox_installed_objects()
 RETURNS TABLE (kind text, name name, arguments text, relation regclass, routine regprocedure)
 LANGUAGE sql STABLE

@@ -1,6 +1,10 @@
--- scripts/migration sets the version number in the body. Roles that may not call this function read the number from its
--- source text in pg_proc, so the SELECT line must keep its form. The second comment in the body exists for migration V8,
--- which drops a leftover copy of this function only if its source contains the quoted text.
+-- Returns the number of the last inbox migration that was applied to this schema. scripts/migration sets the number in the
+-- body. Roles that may not call this function read the number from its source text in pg_proc, so the SELECT line must keep
+-- its form, including the comment at its end.
+--
+-- The uninstall command of release 0.6.0 and earlier leaves this function behind. On a later installation, migration V8
+-- drops that leftover, but only if its source contains the SELECT line of version 8. The second comment in the body quotes
+-- that line, so that V8 also recognizes the leftover of a later version.
 CREATE FUNCTION inbox_installed_version() RETURNS integer
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

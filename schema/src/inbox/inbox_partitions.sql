@@ -1,3 +1,6 @@
+-- Lists the partitions of the inbox, oldest first, for the functions that create, prune and drop partitions. The bounds of
+-- a partition are UUIDv7 message IDs, and "starts" and "ends" are the timestamps in those IDs. pg_get_expr returns NULL for
+-- a partition that a concurrent transaction has just dropped, so the WHERE clause omits such a partition.
 CREATE FUNCTION inbox_partitions(OUT partition regclass, OUT starts timestamptz, OUT ends timestamptz) RETURNS SETOF record
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, inbox_home, pg_temp

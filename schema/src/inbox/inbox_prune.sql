@@ -1,6 +1,10 @@
--- Deletes a batch of the inbox rows that are older than "keep". It checks that the cutoff is in the past, instead of
--- checking that "keep" is positive. The interval '1 month -29 days' is
--- positive, but gives a cutoff in the future if the month that is subtracted is a February.
+-- Deletes a batch of the inbox rows that are older than "keep", and returns their number. Housekeeping jobs call it.
+-- inbox_prune_until does the work. That function also deletes the dead letters (rows of inbox_parked) of messages that have
+-- been applied.
+--
+-- The function checks that the cutoff, now() - keep, is in the past. It would not be enough to check that "keep" itself is
+-- positive. The interval '1 month -29 days' is positive, but gives a cutoff in the future if the month that is subtracted
+-- is a February.
 CREATE FUNCTION inbox_prune(keep interval, batch integer DEFAULT 10000) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp

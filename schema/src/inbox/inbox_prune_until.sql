@@ -1,9 +1,14 @@
--- Deletes a batch of the inbox rows from before "until". The caller repeats the call, and passes the previous result
--- "reached" as "after". Only the first call of such a series also deletes the dead letters of applied messages, because
--- that step reads all of inbox_parked, the table of dead letters. In a partitioned inbox, the function truncates whole
--- partitions where it can. It deletes single rows only
--- from the default partition, and from old partitions that cannot be truncated because they hold a message that arrived
--- late.
+-- Deletes a batch of the inbox rows that were received before "until". inbox_prune and the Java client call it. It returns
+-- the number of rows as "deleted", and the time up to which it has deleted as "reached". The caller repeats the call, and
+-- passes the previous "reached" as "after". Such a series of calls is a "run".
+--
+-- 1. The first call of a run, in which "after" is -infinity, deletes the dead letters of applied messages. Later calls skip
+--    this step, because it reads all of inbox_parked, the table of dead letters (the messages that are "set aside").
+-- 2. If the inbox has no partitions, the function deletes individual rows.
+-- 3. If the inbox has daily partitions, the function truncates one whole partition if it can.
+-- 4. If it cannot truncate any partition, it deletes individual rows from one of two kinds of partition. The first kind is
+--    an old daily partition that cannot be truncated, because it holds a message that arrived late and has not expired yet.
+--    The second is the default partition, which holds the messages whose IDs fit into no daily partition.
 CREATE FUNCTION inbox_prune_until(
   until timestamptz, after timestamptz DEFAULT '-infinity', batch integer DEFAULT 10000,
   OUT deleted integer, OUT reached timestamptz
@@ -62,10 +67,12 @@ $function$;
 COMMENT ON FUNCTION inbox_prune_until(timestamp with time zone, timestamp with time zone, integer) IS
   'Like inbox_prune, for messages that were applied before `until`. Pass the previous `reached` as `after`, to skip the dead rows that earlier calls left. Repeat until `deleted` is 0.';
 
--- Deletes the dead letters of messages that were applied before "until". A message can be dead-lettered at one offset
--- and applied at another. The dead letter remains, however short the retention of the source topic is. If it were not
--- deleted here, a redrive would apply the message again once the inbox has pruned its ID. The DELETE is skipped if there
--- are no dead letters, because it locks all partitions of the inbox.
+-- Deletes the dead letters (rows of inbox_parked) of the messages that were applied before "until". inbox_prune_until calls
+-- it before it prunes the IDs of those messages. A message can be dead-lettered at one offset and applied at another. Its
+-- dead letter then remains, however short the retention of the source topic is. If the dead letter were not deleted here, a
+-- redrive would apply the message again once the inbox has pruned its ID.
+--
+-- The DELETE locks all partitions of the inbox, so it is skipped if there are no dead letters.
 CREATE FUNCTION inbox_unpark_applied(until timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, inbox_home, pg_temp
@@ -80,9 +87,10 @@ $function$;
 
 COMMENT ON FUNCTION inbox_unpark_applied(timestamp with time zone) IS 'Part of inbox_prune.';
 
--- Deletes a batch of the rows that one table or partition received before "until", and returns their number and the
--- time that it has reached. It starts at "after", because a scan from the oldest row would step over all deleted rows
--- until VACUUM removes them.
+-- Deletes up to "batch" of the rows that were received before "until" from the table or partition "part", oldest first. It
+-- returns their number, and as "reached" the received_at of the newest deleted row. inbox_prune_until passes that time as
+-- "after" for the next batch. The scan starts at "after", because a scan from the beginning would have to step over all
+-- deleted rows that VACUUM has not removed yet.
 CREATE FUNCTION inbox_delete_rows(
   part regclass, until timestamptz, after timestamptz, batch integer, OUT deleted integer, OUT reached timestamptz
 )
@@ -108,8 +116,10 @@ $function$;
 COMMENT ON FUNCTION inbox_delete_rows(regclass, timestamp with time zone, timestamp with time zone, integer) IS
   'Part of inbox_prune.';
 
--- Truncates the oldest partition that has only messages from before "until", and returns their number. It locks only
--- that partition, so only a consumer of equally old messages has to wait for a moment.
+-- Truncates the oldest non-empty daily partition whose messages were all received before "until", for inbox_prune_until. It
+-- returns the number of those messages, or 0 if it has truncated nothing. It takes an exclusive lock only on that
+-- partition. A consumer therefore has to wait for a moment only if it is processing a message whose ID belongs to that old
+-- partition.
 CREATE FUNCTION inbox_empty_partition(until timestamptz) RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '100ms'
