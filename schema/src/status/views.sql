@@ -1,3 +1,26 @@
+-- Shows the state of each registered outbox: its relay, how late its events are, and any problem that needs an operator.
+-- Operators, the monitor and outboxctl read this view. The function outbox_read_status computes its rows.
+--
+-- - relay is the kind of relay that has registered in outbox_registry. It is "unknown" until a relay has registered, and
+--   "switching" once both a CDC relay and a polling relay have registered.
+-- - slot_name and publication_name are the names in outbox_registry. If the outbox has several shards, each shard's slot
+--   and publication have that name plus a suffix for the shard. The column slots lists the full names of the slots.
+-- - max_event_age is an upper bound on the age of the undelivered events. Under CDC, the view cannot see the events that
+--   wait in the WAL, so it uses heartbeats. Events that were committed before a delivered heartbeat have left the slot too.
+--   The view takes the newest delivered heartbeat of the slowest shard, the oldest fallback row and the oldest event in
+--   outbox_held, and reports the age of the oldest of the three. Even on an idle outbox, that age can reach two heartbeat
+--   intervals.
+-- - relay_delay is computed like max_event_age, but ignores fallback rows and parked events. It includes spilled events,
+--   and held events, which wait behind a parked event or for their topic to become available.
+-- - heartbeat_age shows whether the CDC relays still write heartbeats. The view takes the newest heartbeat of each shard,
+--   and reports the age of the oldest of these.
+-- - possible_gap is the latest reason why events may have been lost. If the start of the affected period is known, the text
+--   also names that period.
+-- - quarantined_events counts how often an event was quarantined. An event that the relay sends to the quarantine topic
+--   twice is counted twice.
+-- - unfinished_check names a problem that has been neither found nor ruled out, because there are too many unpublished rows
+--   to examine at once. Its only value is rows_missed, the problem code for RETAINED rows that the relay never read from
+--   the slot. The CDC connector continues the search for such rows, and examines another 1,000 rows with each heartbeat.
 CREATE VIEW outbox_status AS SELECT * FROM outbox_home.outbox_read_status();
 
 COMMENT ON VIEW outbox_status IS

@@ -1,3 +1,15 @@
+-- Returns the text of an SQL condition on a variable or column named "topic". The condition is true if the outbox accepts
+-- that topic as an explicit topic, which is a topic that a writer names for an event. The condition becomes part of the
+-- generated write functions. Other functions use it to list or check the accepted topics.
+--
+-- Each relay declares the topics that it publishes, and outbox_relay_topics stores these declarations. A topic is accepted
+-- only if every current relay has declared it. A relay is current if the registry names its kind, or says 'switching',
+-- which means that both kinds have registered. A CDC relay must also read the slot of one of the outbox's shards. All
+-- polling relays count as one relay, whose lists are combined.
+--
+-- After a change of the relay or of the shards, no current relay has a declaration until a new relay has started. In that
+-- period, the most recent declaration stays in force, so that writes continue. If there is no declaration at all, the
+-- condition accepts no topic.
 CREATE FUNCTION outbox_topic_condition(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,12 @@
+-- Returns whether the write functions of an outbox accept binary payloads and tombstones, which are records with a null
+-- value. "entry" is the outbox's row in outbox_registry. The function is called when the write functions are generated, and
+-- by other functions that need to know whether such events can be written.
+--
+-- The result is true if both of these conditions hold:
+--
+-- - A relay, or a call of outbox_allow_binary, has declared that such events can be published (binary_payloads).
+-- - None of the outbox's current relays has declared that it cannot publish them (text_only_relays). That array identifies
+--   a CDC relay by its slot name, and every polling relay by the name 'polling relay'.
 CREATE FUNCTION outbox_accepts_binary(entry outbox_registry) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,17 @@
--- Adds a form of each write function that takes six text arguments. Without it, a call with six untyped arguments is
--- ambiguous, because it fits the form for one event and the form for arrays equally well. The only form that PostgreSQL
--- prefers to both of them is a form with six text arguments. However, PostgreSQL also chooses the text form if a call gives
--- a type for just one of the first three arguments. A driver would then infer text for the last three, and could no longer
--- pass a JSON object or a
--- UUID. This form is therefore created only on request.
+-- Adds an overload with six text arguments to each write function of an outbox. The overload converts its arguments and
+-- calls the row form, which is the overload that writes one event. The outbox's owner calls outbox_allow_untyped if an
+-- application cannot cast the arguments of its calls.
+--
+-- Without the text overload, a call with six untyped arguments is ambiguous. It fits the row form and the array form, which
+-- writes several events, equally well. The only overload that PostgreSQL prefers to both forms is one with six text
+-- arguments.
+--
+-- The text overload has a drawback, so it is created only on request. PostgreSQL also chooses it if a call gives a type for
+-- just one of the first three arguments. A driver then infers the type text for the last three arguments, and cannot pass a
+-- JSON object or a UUID for them.
+--
+-- The parameters of the text overload have no names, so that a call in named notation (payload => ...) never resolves to
+-- it.
 CREATE FUNCTION outbox_allow_untyped(outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

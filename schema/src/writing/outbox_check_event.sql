@@ -1,15 +1,22 @@
--- Checks the event rules in a function, which is faster than separate constraints. PostgreSQL prepares a constraint
--- again for each statement, but keeps the plans of a function.
+-- Checks a row of an outbox against the eight standard rules for events, such as the limit on the payload's size. It
+-- returns true, or raises the error that the separate check constraint of the violated rule would raise. One function is
+-- faster than eight constraints, because PostgreSQL prepares a constraint again for each statement, but keeps the plans of
+-- a function.
 --
--- The checks are skipped only while outbox_mark_published marks rows, which it announces with the setting outbox.marking. A
--- value in published_at is not enough to skip them, because CDC also publishes a row that is inserted with that column set.
--- A row is checked again when its published_at is reset to NULL.
+-- The table's constraint merged_event_rules calls this function, and passes the row's tableoid as "outbox".
+-- outbox_merge_constraints adds that constraint, in a step called the merge. The merge also turns the constraint of each
+-- rule into a placeholder, CHECK (true), with the same name.
 --
--- outbox_merge_constraints makes the table call this function, and leaves a placeholder constraint, CHECK (true), for each
--- rule. The table's owner switches a rule off by dropping or replacing its placeholder. A placeholder can also seem to be
--- missing because it has been renamed, or because the transaction's snapshot is from before outbox_merge_constraints ran.
--- In these two cases, the rule still applies. The worker of a logical replication subscription passes 0 as "outbox". Its
--- rows are accepted, because the publishing database has checked them.
+-- 1. The function skips the checks for a mark, which is the update with which housekeeping or a polling relay sets
+--    published_at. The time in published_at alone does not prove a mark, because CDC also publishes a row that is inserted
+--    with that column set. So the setting outbox.marking must be on as well, and the role must have the privilege to update
+--    the column. A row is checked again when it is unmarked, which means that its published_at is reset to NULL.
+-- 2. The function evaluates all eight rules. If the row violates a rule, the function looks up whether that rule still
+--    applies. The table's owner ends a rule by dropping or replacing its placeholder. However, a missing placeholder does
+--    not prove that in two cases. The placeholder may have been renamed, or the transaction's snapshot may be from before
+--    the merge. In these two cases, the rule still applies.
+-- 3. The function raises the error, unless "outbox" is 0. The worker of a logical replication subscription passes 0 instead
+--    of a table. Its rows are accepted, because the publishing database has checked them.
 CREATE FUNCTION outbox_check_event(
   outbox oid, aggregate_type text, aggregate_id text, event_type text, payload jsonb, headers jsonb, published_at timestamptz)
 RETURNS boolean

@@ -1,7 +1,15 @@
--- Creates an overload of the write function <table><mode>, where "mode" is a suffix such as _write. The overload converts
--- its arguments, and calls the existing form that has the argument types wrapped_types. The overload is given the
--- owner and the privileges of that form. Nothing happens if the overload already exists, or if the form to be called is
--- missing.
+-- Creates an overload of the write function <table><mode>, where "mode" is a suffix such as _write. The new overload
+-- converts its arguments, and forwards the call to an existing overload. It is given the owner and the privileges of that
+-- existing overload. outbox_generate_functions and outbox_allow_untyped call this function.
+--
+-- - wrapped_types lists the argument types of the existing overload.
+-- - parameters is the parameter list of the new overload, and types lists only the types of those parameters.
+-- - arguments lists the expressions that the new overload passes to the existing one.
+-- - purpose becomes the COMMENT of the new overload.
+--
+-- Nothing happens if the overload to be called is missing, or if its source does not begin with made_here, the line that
+-- identifies a generated function. Nothing happens either if the new overload already exists. Its body only forwards the
+-- call, so it never has to be replaced.
 CREATE FUNCTION outbox_create_overload(
   outbox regclass, mode text, wrapped_types text, parameters text, types text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE

@@ -1,10 +1,24 @@
--- Creates or replaces one form of the write function <table><suffix>: the row form, which writes one event, or the array
--- form, which writes several. A function that exists keeps its privileges. A function that would not change is not
--- replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
+-- Creates or replaces one overload of the write function <table><suffix>. That overload is either the row form, which
+-- writes one event, or the array form, which writes several. outbox_generate_writers calls this function.
 --
--- It fails if a function with this name is not ours, even if its argument types differ, because PostgreSQL would call that
--- function instead of ours whenever it fits a caller's arguments better. It also fails if a function of ours belongs to a
--- role other than the table's owner, because CREATE OR REPLACE would keep that owner.
+-- - entry is the outbox's row in outbox_registry.
+-- - element_type is the result type of the row form. The array form returns an array of that type.
+-- - settings holds further SET clauses for the write function.
+-- - statements is the PL/pgSQL code that writes the events.
+-- - purpose is the part of the write function's COMMENT that describes its write mode.
+--
+-- A function counts as ours if its source contains made_here, the line that identifies a generated function. The steps are:
+--
+-- 1. Fail if a function with this name is not ours, even if it has other argument types. PostgreSQL would call that
+--    function in place of ours whenever it fits a caller's arguments better. Also fail if a function of ours belongs to a
+--    role other than the table's owner, because CREATE OR REPLACE would keep that owner.
+-- 2. Build the signature and the body. The parameters of the row form have the names of the table's columns. Callers can
+--    therefore pass them by name, and the conditions that <table>_emit copies from the table's constraints can refer to
+--    them.
+-- 3. Return if the existing function would not change. A relay also runs this code, and a PostgreSQL event trigger may
+--    refuse DDL from the relay's role.
+-- 4. Create or replace the function. An existing function keeps its privileges. A new function is given to the table's
+--    owner, and PUBLIC may not call it.
 CREATE FUNCTION outbox_create_writer(
   entry outbox_registry, suffix text, is_row_form boolean, element_type regtype, settings text, statements text, purpose text
 ) RETURNS void

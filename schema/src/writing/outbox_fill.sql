@@ -1,5 +1,6 @@
--- Replaces the placeholders in a template with the values in "parts". The inserted values are not searched for further
--- placeholders, so they can safely contain any text that a user has supplied.
+-- Replaces each placeholder {{name}} in a template with the member of that name in the JSON object "parts". It fails if the
+-- member is missing or null. The functions that generate the source of the write functions call it. The inserted values are
+-- not searched for further placeholders, so they can safely contain any text that a user has supplied.
 CREATE FUNCTION outbox_fill(template text, parts jsonb) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

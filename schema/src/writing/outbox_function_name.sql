@@ -1,5 +1,6 @@
--- Returns the qualified name of the function that writes to an outbox in the given mode. A partitioned outbox has no
--- function <table>_write, so for such an outbox the name of <table>_append is returned instead.
+-- Returns the qualified name of an outbox's write function <table><suffix>, where "suffix" is _write, _append or _emit. A
+-- partitioned outbox has no function <table>_write, so for such an outbox the name of <table>_append is returned instead.
+-- The functions that forward the rows of an adopted table to an outbox use this name.
 CREATE FUNCTION outbox_function_name(outbox regclass, suffix text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,17 @@
--- Generates all write functions of an outbox, including their wrappers and overloads. It first relaxes the table's
--- constraints for binary payloads, because <table>_emit contains a copy of the constraints. It also creates the trigger
--- that publishes a row again when its published_at is set to NULL. The overload for an array of text IDs takes its other
--- arrays as varchar[]. A call that leaves only the IDs untyped therefore still resolves to the form with uuid[].
+-- Generates all write functions of an outbox. "entry" is the outbox's row in outbox_registry. outbox_regenerate calls this
+-- function. The steps are:
+--
+-- 1. Relax the table's constraints, so that they allow binary payloads. This step comes first, because the source of
+--    <table>_emit contains a copy of the constraints' conditions.
+-- 2. Generate <table>_write, <table>_append and <table>_emit. Each has a row form, which writes one event, and an array
+--    form, which writes several.
+-- 3. Create the trigger that publishes a row again when its published_at is set to NULL.
+-- 4. Create the wrappers, such as <table>_write_bytes. They write a binary payload, a tombstone (a record with a null
+--    value), or an event for an explicit topic, which is a topic that the writer names.
+-- 5. Create overloads of the row form that take the aggregate ID as a bigint or a uuid.
+-- 6. Create an overload of the array form that takes the event IDs as text[]. It takes its other arrays as varchar[]
+--    instead of text[]. A call that passes text[] arrays and leaves only the IDs untyped therefore still resolves to the
+--    form with uuid[].
 CREATE FUNCTION outbox_generate_functions(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -66,11 +76,16 @@ $function$;
 
 COMMENT ON FUNCTION outbox_generate_functions(outbox_registry) IS 'Private: part of outbox_regenerate.';
 
--- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and
--- tombstones. It edits the existing conditions, so a size limit that the user has changed is kept. The new constraints are
--- added as NOT VALID only to avoid a scan of the table, since every existing row meets them. The function first takes a
--- lock that blocks no writer, and that makes PostgreSQL cancel an autovacuum of the table. Writers do queue behind the lock
--- request of ALTER TABLE, so that request times out after 200 ms.
+-- Changes an outbox's constraints on the headers and the payload's size, so that they allow binary payloads and tombstones.
+-- outbox_generate_functions calls this function. It edits the existing conditions, so a size limit that the user has
+-- changed is kept. The new constraints are added as NOT VALID only to avoid a scan of the table, since every existing row
+-- meets them.
+--
+-- The function takes two locks, one after the other:
+--
+-- 1. SHARE UPDATE EXCLUSIVE blocks no writer, even while the request waits. The request makes PostgreSQL cancel an
+--    autovacuum of the table.
+-- 2. ALTER TABLE then requests an exclusive lock. Writers do queue behind that request, so it times out after 200 ms.
 CREATE FUNCTION outbox_relax_constraints(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -100,9 +115,19 @@ $function$;
 
 COMMENT ON FUNCTION outbox_relax_constraints(regclass) IS 'Private: part of outbox_regenerate.';
 
--- Creates a wrapper, such as <table>_write_bytes, that calls the write function <table><mode>. "mode" is a suffix such as
--- _write. The wrapper is given the owner and the privileges of the function that it calls. A wrapper that would not change
--- is not replaced, because a relay also runs this code, and an event trigger may refuse that relay's DDL.
+-- Creates or replaces the wrapper <table><mode><suffix>, such as <table>_write_bytes, which calls the write function
+-- <table><mode> for one event. A new wrapper is given the owner and the privileges of the function that it calls.
+-- outbox_generate_functions calls outbox_create_wrapper.
+--
+-- - parameters lists the wrapper's parameters that follow aggregate_type, aggregate_id and event_type.
+-- - arguments lists the two expressions that the wrapper passes as the payload and the headers.
+-- - purpose becomes the beginning of the wrapper's COMMENT.
+--
+-- No wrapper is created if the function to be called is missing, or if the wrapper's name is too long or taken. The name is
+-- taken if a function with that name has another owner, or lacks made_here, the line that identifies a generated function.
+--
+-- As in outbox_create_writer, a function that would not change is not replaced. A relay also runs this code, and a
+-- PostgreSQL event trigger may refuse DDL from the relay's role.
 CREATE FUNCTION outbox_create_wrapper(outbox regclass, mode text, suffix text, parameters text, arguments text, purpose text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,11 +1,27 @@
--- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay.
--- The row form writes one event, and the array form writes several. A write mode is only a preference: if the relay could
--- not read an event in that mode, the generated function writes the event in a mode that the relay can read.
+-- Generates the row form and the array form of <table>_append, <table>_write and <table>_emit for the registered relay. The
+-- row form is the overload that writes one event, and the array form writes several. "entry" is the outbox's row in
+-- outbox_registry. outbox_generate_functions calls this function.
 --
--- Logical decoding messages are used only with one shard, because every shard would publish every message. They are also
--- not used if a constraint of the table reads a column that a message lacks. On PostgreSQL 15 and later, the generated
--- _write and _emit functions set stats_fetch_consistency to none. Without that setting, a long transaction would keep
--- seeing the slot's statistics as it first read them.
+-- A write mode is only a preference. If the relay could not read an event in that mode, the generated function writes the
+-- event in a mode that the relay can read. <table>_append always writes rows that stay. The other two functions depend on
+-- the registry:
+--
+-- - With a polling relay, they also write rows that stay.
+-- - They write fallback rows while the relay is 'switching', which means that both kinds of relay have registered. They do
+--   the same while the slot is retired, which means dropped on purpose.
+-- - In all other cases, they check the slots and then write in their own mode.
+--
+-- A partitioned outbox has no <table>_write. That function may delete its rows by ctid, and a ctid is not unique across
+-- partitions.
+--
+-- <table>_emit writes logical decoding messages only if the relay reads them. The outbox must also have only one shard,
+-- because every shard would publish every message. Finally, no constraint of the table may read a column that a message
+-- lacks, because the message could not be checked against that constraint. If one of these conditions is not met,
+-- <table>_emit writes rows.
+--
+-- On PostgreSQL 15 and later, the generated _write and _emit functions set stats_fetch_consistency to none. Their check of
+-- the slots reads each slot's statistics. Without that setting, a long transaction would keep seeing the statistics as it
+-- first read them.
 CREATE FUNCTION outbox_generate_writers(entry outbox_registry) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,10 @@
--- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the
--- event's content. The write functions call it as an argument of coalesce, and pass NULL as null_column if the event is
--- valid. The function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce goes on to its next
--- argument.
+-- Raises the error that PostgreSQL raises for a NULL in a NOT NULL column, with the same fields, but without the event's
+-- content. The write function <table>_emit needs this function because it writes a logical decoding message, which
+-- PostgreSQL does not check against the table's constraints.
+--
+-- <table>_emit calls this function as an argument of coalesce, whose last argument writes the message. For a valid event,
+-- it passes NULL as null_column. This function is STRICT, so PostgreSQL then returns NULL without running it, and coalesce
+-- goes on to its next argument. The result type is pg_lsn only to match that last argument.
 CREATE FUNCTION outbox_refuse_null(schema_name text, table_name text, null_column text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp
@@ -15,8 +18,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_refuse_null(text, text, text) IS 'Private: part of the write functions.';
 
--- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the
--- event's content. Like outbox_refuse_null, it is STRICT, so it does not run if broken_rule is NULL.
+-- Raises the error that PostgreSQL raises for a violated check constraint, with the same fields, but without the event's
+-- content. broken_rule is the name of the constraint. <table>_emit calls this function in the same way as
+-- outbox_refuse_null. It is STRICT too, so it does not run if broken_rule is NULL.
 CREATE FUNCTION outbox_refuse(schema_name text, table_name text, broken_rule text) RETURNS pg_lsn
 LANGUAGE plpgsql STRICT
 SET search_path = pg_catalog, pg_temp

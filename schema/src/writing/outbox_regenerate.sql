@@ -1,3 +1,14 @@
+-- Generates the write functions of an outbox again, and returns the number of outboxes that it has processed. The source of
+-- the write functions depends on the registry, the table's constraints and the server's version. Functions that change the
+-- relay or other settings of an outbox therefore call this function, and so do migrations. Users call it after changing a
+-- constraint, or after a major upgrade of PostgreSQL.
+--
+-- If "outbox" is NULL, the function processes all outboxes. It then skips, with a warning, each outbox whose owner's
+-- privileges the caller lacks.
+--
+-- The function first deletes the registry entries of dropped tables, together with their rows in outbox_copies,
+-- outbox_copy_times and outbox_fallback. These rows identify a table by its OID. PostgreSQL could reuse that OID for a new
+-- table, to which the rows would then seem to belong.
 CREATE FUNCTION outbox_regenerate(outbox regclass DEFAULT NULL) RETURNS integer
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,15 +1,27 @@
--- Returns the body of a write function's array form, which writes several events. The body checks the arguments and then
--- runs the given statements. It refuses a read-only transaction, which includes every transaction on a standby, because
--- PostgreSQL itself would allow a logical decoding message in a read-only transaction.
--- The statements can rely on six arrays of the same length, no NULL among the IDs, and no header that names a topic.
+-- Returns the body of a write function's array form, which is the overload that writes several events. outbox_create_writer
+-- calls this function. "entry" is the outbox's row in outbox_registry, "parts" has the values for the {{placeholders}}, and
+-- "statements" is the code that writes the events.
+--
+-- The generated body takes these steps:
+--
+-- 1. It refuses a read-only transaction, which includes every transaction on a standby. The check is needed because
+--    PostgreSQL itself would allow a logical decoding message (a WAL message) in a read-only transaction.
+-- 2. It checks that the six arrays have the same length, and replaces each NULL among the IDs with a new ID.
+-- 3. It checks each event that has an explicit topic, which is a topic that the writer names. The header
+--    __connect.outbox.topic only says which topic to check against the relay's list, so the body removes that header before
+--    the event is stored. If such an event has a JSON payload, the body also checks the payload's size (check_size). The
+--    table's default constraint would allow this row the higher limit that is meant for binary payloads in Base64.
+-- 4. If the outbox does not accept binary payloads and tombstones, the body refuses each event that has the header
+--    __connect.outbox.payload, which marks them (refuse_binary).
+-- 5. It runs the statements. They can rely on six arrays of the same length, no NULL among the IDs, and no header that
+--    names a topic.
+--
+-- Steps 3 and 4 first search the text of the headers for the header's name, which is cheaper than parsing the JSON.
+-- However, JSON can spell any character of a name as a Unicode escape. So the body also parses the headers if they contain
+-- such an escape (has_escape).
 --
 -- The generated body must keep the following text, because the tools of earlier releases find an outbox by it:
 -- "coalesce(given.id, SCHEMA.outbox_uuidv7()".
---
--- The body first searches the text of the headers for our header names, which is cheaper than parsing them. It also parses
--- headers that contain a Unicode escape, because an escape could spell such a name. For a JSON payload with an explicit
--- topic, the body checks the size itself, because the table's constraint would apply the higher limit that is meant for
--- binary payloads in Base64.
 CREATE FUNCTION outbox_template_array_form(entry outbox_registry, parts jsonb, statements text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,13 @@
--- Returns a statement that refuses every logical decoding message, if the outbox has a constraint that cannot be
--- checked for a message. It returns NULL if there is no such constraint. A constraint cannot be checked if it uses a column
--- that a message lacks. Nor can it be checked if it is a renamed placeholder. outbox_merge_constraints leaves a
--- placeholder, CHECK (true), for each standard rule, and only the placeholder's name identifies the rule.
+-- Returns NULL if every check constraint of an outbox can be checked for a logical decoding message. If a constraint cannot
+-- be checked, it returns a RAISE statement that names the constraint. The only caller, outbox_generate_writers, does not
+-- use the statement itself. If the result is not NULL, that caller makes <table>_emit write rows instead of messages.
+--
+-- A constraint cannot be checked for a message in two cases:
+--
+-- - It uses a column that a message lacks, such as a column that the user has added.
+-- - It is a merged constraint that was renamed. outbox_merge_constraints moves the standard rules into one constraint, and
+--   leaves a placeholder, CHECK (true), for each rule. Only the placeholder's name identifies the rule, so the rule of a
+--   renamed placeholder is unknown.
 CREATE FUNCTION outbox_template_emit_refusal(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,22 @@
--- Returns the statements for the mode WAL_MESSAGE, which writes no row, only a logical decoding message. The statements
--- check each event against the constraints of the outbox table, which are read from the catalog when the function is
--- generated. The checks run in the order that PostgreSQL uses for a row: first the columns that must not be null, then the
--- check constraints in the order of their names.
+-- Returns the statements of <table>_emit for the mode WAL_MESSAGE, which writes no row, only a logical decoding message.
+-- outbox_generate_writers calls this function. "parts" has the values for the {{placeholders}}. is_row_form is true for the
+-- row form, which is the overload for one event, and false for the array form, which writes several.
+--
+-- The generated statements take these steps:
+--
+-- 1. They check each event against the rules of the outbox table, which are its constraints. The constraints are read from
+--    the catalog when the write function is generated. The checks run in the order that PostgreSQL uses for a row: first
+--    the columns that must not be null, then the check constraints in the order of their names. The row form passes an
+--    invalid event to the array form, which raises the error that names the violated rule. In the array form, OFFSET 0
+--    keeps PostgreSQL from flattening the subquery, which would parse each payload once for each rule.
+-- 2. They emit the message. The row form assigns the result to an unused variable, because an assignment is cheaper than
+--    PERFORM, which starts the executor.
+-- 3. They set the sequence outbox_separator, only to write a WAL record that no slot decodes. A message has the LSN at
+--    which its WAL record ends, whereas a row has the LSN at which its record starts. A row that directly follows a message
+--    would therefore have the same LSN. If a savepoint lies between the two, PostgreSQL may decode them in either order.
+--    The extra record gives the row a higher LSN.
+-- 4. They store a safety copy of each event, if the preceding check of the slots has decided that copies are needed. That
+--    check leaves its decision in the PostgreSQL setting whose name is in copy_setting.
 CREATE FUNCTION outbox_template_message(outbox regclass, parts jsonb, is_row_form boolean) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,10 @@
--- Returns the statements for the mode RETAINED, whose rows stay until housekeeping removes them. If the outbox's slot has
--- been retired, which means dropped on purpose, the statements also flag the rows as fallback rows, so that the next relay
--- reads them from the table.
+-- Returns the statements of <table>_append for the mode RETAINED, whose rows stay until housekeeping removes them.
+-- outbox_generate_writers calls this function. "entry" is the outbox's row in outbox_registry, and "parts" has the values
+-- for the {{placeholders}}.
+--
+-- The statements insert the rows and return their positions. They fail if a user's trigger or rule on the table has skipped
+-- a row. If the outbox's slot has been retired, which means dropped on purpose, no relay can read the inserts from the WAL.
+-- The statements then also flag the rows as fallback rows, so that the next relay reads them from the table.
 CREATE FUNCTION outbox_template_retained(entry outbox_registry, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

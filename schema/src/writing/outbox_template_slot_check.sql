@@ -1,12 +1,24 @@
--- Returns the statements that write fallback rows unless every slot works, and that decide whether to store safety copies.
--- A session caches a successful check: see docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
--- PostgreSQL 14 reads the slot's statistics from a file, so functions generated there cache nothing.
+-- Returns the statements with which <table>_write and <table>_emit check the outbox's slots before they write.
+-- outbox_generate_writers calls this function, and "parts" has the values for the {{placeholders}}.
 --
--- A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
--- evaluates all conditions in one query. The cached result expires with the current second or WAL segment, which requires
--- reading the current LSN. Aurora has no current LSN unless logical replication is on, so the LSN is read only if the slots
--- have decoded a transaction, which proves that it is on. The block under IF false never runs. It only keeps the names of
--- the slots and publications in the function's source, where outboxctl finds them if the registry has been truncated.
+-- Unless every slot works, no relay would find the events in the WAL. The statements then write the events as fallback
+-- rows, and return. If every slot works, the statements decide whether to store safety copies.
+--
+-- The block under IF false never runs. It only keeps the names of the slots and publications in the write function's
+-- source, where outboxctl finds them if the registry has been truncated.
+--
+-- A database session caches a successful check in a PostgreSQL setting. See
+-- docs/development/rationale.md#why-is-the-check-of-the-slot-remembered-for-a-second.
+--
+-- - The cached value, "moment", consists of the current second and the leading bytes of the current LSN. It therefore
+--   expires when the second or the WAL segment ends. lsn_bytes is the number of leading bytes, and is chosen so that they
+--   change at least once per segment.
+-- - Amazon Aurora has no current LSN unless logical replication is on. So the LSN is read only if the statistics of every
+--   slot show a decoded transaction (slots_are_read), which proves that logical replication is on.
+-- - On PostgreSQL 14, reading a slot's statistics means reading a file, so functions that are generated there cache
+--   nothing.
+-- - A pooled connection finds its cache expired at nearly every write, so the check itself has to be cheap. It therefore
+--   evaluates all conditions in one query.
 CREATE FUNCTION outbox_template_slot_check(outbox regclass, parts jsonb) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -77,10 +89,18 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_slot_check(regclass, jsonb) IS 'Private: part of outbox_regenerate.';
 
--- Returns the two fragments with which a write function decides whether to store safety copies. copying_is_due is a column
--- of the query that checks the slots, and decide_copying has the statements that follow a successful check. Only
--- outbox_needs_copies can decide that copies are needed. That function is expensive, so the fragments avoid calling it
--- where they can.
+-- Returns a JSON object with the two fragments of code with which a write function decides whether to store safety copies.
+-- outbox_template_slot_check calls this function, and inserts the fragments into its check of the slots.
+--
+-- - copying_is_due is a column of the query that checks the slots. It is a cheap first test of whether the times in the
+--   table outbox_copying call for copies.
+-- - decide_copying has the statements that follow a successful check. They store the decision, 'true' or 'false', in the
+--   PostgreSQL setting whose name is in copy_setting.
+--
+-- Only outbox_needs_copies can decide that copies are needed. That function is expensive, so the statements call it only if
+-- copying is due. If the outbox's copy_after is 0, every event is to be copied, and copying is due at practically every
+-- check. In that case, the database session keeps the answer "copy" (true) for a minute before it calls outbox_needs_copies
+-- again.
 CREATE FUNCTION outbox_template_copy_decision(outbox regclass, parts jsonb) RETURNS jsonb
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,24 @@
--- Returns the statements for the mode TRANSIENT, which inserts and deletes in one call. The relay reads the insert from
--- the WAL, so the table stays empty.
+-- Returns the statements of <table>_write for the mode TRANSIENT, which inserts and deletes each row in one call. The relay
+-- reads the insert from the WAL, so the table stays empty. outbox_generate_writers calls this function, and "parts" has the
+-- values for the {{placeholders}}.
+--
+-- The statements have three branches:
+--
+-- 1. The first branch (with_copies) also stores a safety copy of each event. It runs if the preceding check of the slots
+--    has decided that copies are needed, and has set the PostgreSQL setting named by copy_setting to true. The branch's
+--    text ends in ELS, which forms ELSIF with the IF that follows it.
+-- 2. Under SERIALIZABLE, the rows are deleted by ctid. Deleting by ID would take a predicate lock on a page of the primary
+--    key's index, which makes concurrent writers fail with serialization errors.
+-- 3. At other isolation levels, the rows are deleted by ID. A delete through the index lets PostgreSQL prune the dead rows
+--    from the table's page, so that the next insert can reuse the space.
+--
+-- After each branch, the statements fail unless one row was deleted for each event, because a user's trigger or rule on the
+-- table can skip or change a row.
+--
+-- In the row form, which is the overload for one event, the first branch uses three plain statements, because they cost
+-- less than one WITH query. Its variables are qualified with the block's label, "inserted", so that they cannot be confused
+-- with columns that a user has added to the table. Recovery orders the copies by their LSN. The branch therefore reads the
+-- copy's LSN in the RETURNING clause, before an AFTER trigger on the table can write a later event.
 --
 -- The generated write function turns sequential scans off, because the planner would otherwise choose a sequential scan to
 -- delete from a table that it considers empty. See

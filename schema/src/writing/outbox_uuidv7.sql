@@ -1,6 +1,6 @@
--- Generates a UUIDv7. It does not use uuidv7() of PostgreSQL 18, so that a dump can be restored on any server version. The
--- UUID consists of the Unix time in milliseconds, 12 bits for the fraction of a millisecond, and random bits (RFC 9562,
--- method 3).
+-- Generates a UUIDv7. The write functions call it for an event that has no ID. The UUID consists of the Unix time in
+-- milliseconds, 12 bits for the fraction of a millisecond, and random bits (RFC 9562, method 3). This function does not use
+-- the built-in uuidv7() of PostgreSQL 18, so that a dump can be restored on any server version.
 CREATE FUNCTION outbox_uuidv7() RETURNS uuid
 LANGUAGE sql VOLATILE PARALLEL SAFE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,10 @@
+-- Holds the events that are to be published to Kafka. Services write them with the write functions, and a relay reads them
+-- from the WAL or from this table. outbox_create copies the definition of this table for each further outbox.
+--
+-- A transient row is a row that is written in the mode TRANSIENT, and so is deleted as soon as it has been inserted. Such a
+-- row is inserted with published_at already set. In a row that stays, published_at is NULL until the event is known to be
+-- published.
+--
 -- At the end of an installation, outbox_merge_constraints replaces the CHECK constraints below with one constraint that
 -- calls outbox_check_event, which tests the same rules faster.
 CREATE TABLE outbox (
@@ -13,9 +20,10 @@ CREATE TABLE outbox (
 
   CONSTRAINT outbox_pkey PRIMARY KEY (id),
 
-  -- The constraints refuse what the relay could never deliver, because in the relay, one bad row would stop all the others.
-  -- COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL parses the
-  -- conditions again for each INSERT, so long conditions cost more than long values.
+  -- The constraints refuse an event that the relay could never deliver, because in the relay, one bad row would stop all
+  -- the others. COLLATE "C" makes the meaning of a-z and of whitespace independent of the database's locale. PostgreSQL
+  -- parses the conditions again for each INSERT, so the length of a condition affects the cost of a write more than the
+  -- length of the checked value does.
   CONSTRAINT outbox_aggregate_type_topic_characters CHECK (
     aggregate_type COLLATE "C" !~ '[^a-zA-Z0-9._-]|^\.{0,2}$'),
   -- Kafka allows 249 characters in a topic name, and the suffix '.events' takes 7 of them.
@@ -23,22 +31,24 @@ CREATE TABLE outbox (
   CONSTRAINT outbox_aggregate_id_not_blank CHECK (aggregate_id COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_event_type_not_blank CHECK (event_type COLLATE "C" ~ '[^[:space:]]'),
   CONSTRAINT outbox_headers_object CHECK (jsonb_typeof(headers) = 'object'),
-  -- The relay sets these headers itself, and stops at a row that also has one of them.
+  -- Refuses the header names that are reserved for the relay. The relay sets these headers itself, and stops at a row that
+  -- also has one of them. The exception, __connect.outbox.payload, marks a binary payload or a tombstone.
   CONSTRAINT outbox_headers_not_reserved CHECK (NOT jsonb_path_exists(
     headers,
     '$.keyvalue().key ? (@ like_regex "^(id|eventId|eventType|createdAt)$|^__debezium|^__connect" && @ != "__connect.outbox.payload")',
     silent => true)),
   -- The next two limits together stay below the 1 MiB that Kafka's producer and broker accept by default. They measure the
   -- text instead of the stored form, because the JSON number 1e131071, for example, is stored in a few bytes but sent as
-  -- 131,072 digits. A binary payload is stored as
-  -- Base64, which is a third longer.
+  -- 131,072 digits. A binary payload has a higher limit, because it is stored as Base64, which is a third longer than the
+  -- bytes that are sent.
   CONSTRAINT outbox_payload_size CHECK (
     octet_length(payload::text) <= CASE WHEN headers ? '__connect.outbox.payload' THEN 1200002 ELSE 900000 END),
   CONSTRAINT outbox_key_and_headers_size CHECK (
     octet_length(aggregate_id) + octet_length(event_type) + octet_length(headers::text) <= 65536)
 );
 
--- Transient rows are inserted with published_at set, so they never touch this index.
+-- This index finds the unpublished rows in insertion order. Transient rows are inserted with published_at set, so they
+-- never enter this index.
 CREATE INDEX outbox_unpublished ON outbox (position) WHERE published_at IS NULL;
 
 -- Makes autovacuum run early and at full speed, because an outbox of transient events consists of dead rows. The default
@@ -54,10 +64,10 @@ ALTER TABLE outbox SET (
   toast.autovacuum_vacuum_cost_delay = 0
 );
 
--- This index finds the rows that outbox_cleanup deletes. Transient rows are inserted with published_at = created_at,
--- because both are the now() of the same transaction, whereas the two differ in rows that are published later. So a
--- transient insert never touches this
--- index. See docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
+-- This index finds the published rows that the housekeeping job outbox_cleanup deletes. Its condition keeps transient rows
+-- out, so that inserting them never touches the index. In a transient row, published_at equals created_at, because both are
+-- the now() of the same transaction. In a row that is published later, the two differ. See
+-- docs/development/rationale.md#why-does-the-index-of-cleanup-compare-two-columns.
 CREATE INDEX outbox_published ON outbox (published_at) WHERE published_at <> created_at;
 
 COMMENT ON TABLE outbox IS
