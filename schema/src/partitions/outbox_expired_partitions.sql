@@ -1,3 +1,10 @@
+-- Lists the expired partitions of an outbox that is partitioned by created_at. A partition has expired if its upper bound,
+-- "ends", lies at least the retention period "keep" in the past. The procedure outbox_drop_partitions calls this function
+-- to find the partitions to drop. Operators can call it to see what that procedure would do.
+--
+-- "slots" names the slots that must have confirmed all rows of a partition before the partition may be dropped. It is an
+-- empty array for a polled outbox. The result column kept_because says why a partition must not be dropped yet, and is NULL
+-- if the partition may be dropped.
 CREATE FUNCTION outbox_expired_partitions(
   outbox regclass, keep interval, slots name[],
   OUT partition regclass, OUT ends timestamptz, OUT kept_because text

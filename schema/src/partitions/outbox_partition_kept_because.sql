@@ -1,4 +1,7 @@
--- Returns all reasons against dropping a partition, or NULL.
+-- Returns all reasons why the partition "candidate" of an outbox must not be dropped yet, as one text, or NULL if there is
+-- no reason. A partition is kept while its events are not known to be delivered. It is also kept while its rows wait for a
+-- replay, which is an operator's request to send stored events again. "slots" names the slots that must have confirmed all
+-- rows of the partition. outbox_drop_partitions and outbox_expired_partitions use this function.
 CREATE FUNCTION outbox_partition_kept_because(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp
@@ -10,8 +13,17 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_kept_because(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Returns all reasons why the events of a partition are not known to be delivered, or NULL. It queries the partition by its
--- name instead of its regclass, because the regclass of a table that is dropped meanwhile is printed as a number.
+-- Returns all reasons why the events of the partition "candidate" are not known to be delivered, or NULL if there is no
+-- reason. outbox_partition_kept_because calls it. The events count as delivered if three conditions hold:
+--
+-- 1. The table outbox_partition_ends has the partition's end LSN. That LSN is recorded once no transaction can add a row to
+--    the partition.
+-- 2. Every row of the partition is marked as published.
+-- 3. Every slot in "slots" has confirmed the end LSN.
+--
+-- The function looks up the partition's name first, and uses that name instead of the regclass in its query of the rows.
+-- Another session may drop the partition in the meantime. The regclass of a dropped table is printed as a number, which
+-- would cause a syntax error in the query.
 CREATE FUNCTION outbox_partition_undelivered(outbox regclass, candidate regclass, slots name[]) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -54,7 +66,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_partition_undelivered(regclass, regclass, name[]) IS 'Part of outbox_drop_partitions.';
 
--- Returns why a slot has not confirmed everything before an LSN, or NULL.
+-- Returns why a slot has not confirmed everything before an LSN, or NULL if the slot has confirmed that LSN.
+-- outbox_partition_undelivered calls it with the end LSN of a partition. If "lsn" is NULL, the function checks only that
+-- the slot exists and is usable.
 CREATE FUNCTION outbox_slot_behind_because(slot name, lsn pg_lsn) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,15 @@
--- Returns why a partition can still get rows, or NULL. The partition key, created_at, is the start time of the writer's
--- transaction, so a transaction that
--- began before the partition's end may still add a row. The end is compared with now() instead of clock_timestamp(),
--- because pg_stat_activity is a snapshot from this transaction's first look at it, and would not show transactions that
--- began later.
+-- Returns why rows can still be added to a partition of an outbox, or NULL if the partition is complete. "ends" is the
+-- partition's upper bound. The procedure outbox_drop_partitions uses this function, and drops only complete partitions.
+--
+-- The partition key, created_at, is the start time of the writer's transaction. A transaction that began before the upper
+-- bound can therefore still add a row after that time has passed. So can a prepared transaction that has a lock on the
+-- partition. If the start time of a transaction is hidden from the caller, the function assumes that the transaction can
+-- add a row.
+--
+-- The function compares "ends" with now(), the start of the caller's transaction, instead of with clock_timestamp().
+-- PostgreSQL takes a snapshot of pg_stat_activity when a transaction first reads that view, and the view then does not
+-- change until the transaction ends. With clock_timestamp(), the function could miss a writer that began after that
+-- snapshot but before the upper bound.
 CREATE FUNCTION outbox_partition_open_because(partition regclass, ends timestamptz) RETURNS text
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,9 @@
--- Records the LSN at which a partition had all rows that it will ever get. A slot that has confirmed this LSN has confirmed
--- all rows of the partition.
+-- Stores the end LSN of each outbox partition whose day has ended. The end LSN is the end of the WAL at a time when no
+-- transaction could add a row to the partition any more. A slot that has confirmed this LSN has therefore confirmed all
+-- rows of the partition. The procedure outbox_drop_partitions records the LSN, and checks it before it drops the partition.
+--
+-- An LSN is a position in the WAL of one server. The column "cluster" identifies that WAL by the server's system identifier
+-- and timeline. If a restore or a failover changes that value, outbox_drop_partitions records the end LSN again.
 CREATE TABLE outbox_partition_ends (
   partition regclass    NOT NULL,
   ends      timestamptz NOT NULL,

@@ -1,3 +1,10 @@
+-- Prepares an outbox for the polling relay by creating the table <outbox>_parked, and returns that table. If the table
+-- already exists, the function only returns it. The relay uses the table to track the events that it could not publish. The
+-- table gets the same schema and owner as the outbox. The installation calls this function, and an administrator can call
+-- it for further outboxes.
+--
+-- The function takes an advisory lock before it looks for the table. Without the lock, two concurrent calls would both find
+-- no table, and both would try to create it.
 CREATE FUNCTION outbox_create_polling(outbox regclass DEFAULT 'outbox') RETURNS regclass
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,7 +1,19 @@
--- Discards only events that are parked or wait for their topic, because an event in any other state may be in flight to
--- Kafka at this moment. The IDs are recorded in outbox_discarded, so that a replay does not send the events. The caller may
--- lack the privilege for that, because earlier releases of admin/1_roles.sql grant nothing on that table. The function then
--- only warns. It also removes the entries of outbox_discarded whose events the cleanup job has since deleted.
+-- Discards parked events, so that the relay does not publish them and continues with the later events of their aggregates.
+-- Returns the number of discarded events. Operators call it, directly or through outboxctl parked discard.
+--
+-- Each event must be parked, or must be waiting for its topic to become available. If any event is in another state, the
+-- function fails and changes nothing, because that event may be in flight to Kafka at this moment.
+--
+-- 1. It deletes the events' entries from <outbox>_parked, which the polling relay uses, and from outbox_held, which the CDC
+--    relay uses. A transient event has no row in the outbox, so it is then gone.
+-- 2. It marks the events that do have a row in the outbox as published.
+-- 3. It deletes the old entries of the table outbox_discarded whose events the cleanup job has since deleted from the
+--    outbox.
+-- 4. It records the IDs in outbox_discarded. A replay is an operator's request to send stored events again. A replay omits
+--    the events in that table, unless the operator names them by ID.
+--
+-- The caller may lack the privilege for steps 3 and 4, because earlier releases of admin/1_roles.sql grant nothing on
+-- outbox_discarded. The function then skips both steps, and raises a warning.
 CREATE FUNCTION outbox_discard(event_ids uuid[], outbox regclass DEFAULT 'outbox')
 RETURNS integer
 LANGUAGE plpgsql

@@ -1,7 +1,10 @@
--- Returns an outbox's table of parked events. If there is no such table, it fails, unless the CDC relay may have parked
--- events in outbox_held instead. In that case it returns NULL. The parameter "outbox" has the same name and meaning as in
--- the public functions outbox_release and outbox_discard. "called" is the name of the public function
--- that the user has called, which error messages show.
+-- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events. The public functions
+-- outbox_release, outbox_discard and outbox_correct call it with their own argument "outbox". They pass their name as
+-- "called", and the error messages show that name.
+--
+-- The CDC relay does not need that table, because it parks events in outbox_held. If the table is missing, the function
+-- therefore returns NULL if the outbox has a CDC relay or outbox_held may contain rows. In any other case, a missing table
+-- is an error.
 CREATE FUNCTION outbox_need_parked_table(called text, outbox regclass)
 RETURNS regclass
 LANGUAGE plpgsql

@@ -1,6 +1,14 @@
--- Creates or drops the trigger that wakes the polling relay. It waits at most 2 seconds for its lock on the outbox, because
--- writers queue behind a lock request. That is long enough for the server
--- to cancel an autovacuum that is in the way (deadlock_timeout, 1 s).
+-- Creates the trigger that wakes the polling relay if "enabled" is true, and drops the trigger if it is false. The trigger
+-- sends a NOTIFY for inserts into the outbox, so the relay does not have to wait for its next poll. The owner of the outbox
+-- calls this function.
+--
+-- Notifications slow concurrent writers, because PostgreSQL commits the transactions that send them one at a time. Such a
+-- transaction also cannot run PREPARE TRANSACTION. The trigger fires for transient events too, although the CDC relay does
+-- not need it, so it should exist only on a polled outbox.
+--
+-- The function waits at most 2 seconds for its lock on the outbox, because writers queue behind a lock request. Two seconds
+-- are long enough for PostgreSQL to cancel an autovacuum that blocks the lock, which it does after deadlock_timeout (1
+-- second by default).
 CREATE FUNCTION outbox_notify(enabled boolean, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET lock_timeout = '2s'
@@ -38,9 +46,10 @@ $function$;
 COMMENT ON FUNCTION outbox_notify(boolean, regclass) IS
   'Creates or drops the trigger that wakes the polling relay at each commit with new events, on channel outbox.<oid>. It waits at most 2 seconds for its lock. PostgreSQL serializes notifying commits across the server, and PREPARE TRANSACTION rejects them. Transient events notify too, so use it only with polling.';
 
--- Notifies the polling relay of an insert. The payload is empty, so that all notifications of a transaction are equal, and
--- PostgreSQL sends only one of them. A SET clause would make each insert more expensive, so all names are qualified
--- instead.
+-- Notifies the polling relay of an insert into an outbox. This is the function of the trigger that outbox_notify creates.
+-- The payload of the notification is empty. All notifications of a transaction are therefore equal, and PostgreSQL sends
+-- only one of them. The function qualifies all names instead of having a SET clause for search_path, because that clause
+-- would make each insert more expensive.
 CREATE FUNCTION outbox_notify_relay() RETURNS trigger
 LANGUAGE plpgsql VOLATILE
 AS $function$

@@ -1,5 +1,8 @@
--- Finds the table <outbox>_parked, and accepts it only if it belongs to the outbox's owner. In a schema where other roles
--- may create tables, one of those roles could have created a table with that name.
+-- Returns the table <outbox>_parked, in which the polling relay tracks an outbox's parked events, or NULL if there is no
+-- such table. outboxctl and the functions that report or resolve parked events call it.
+--
+-- The function accepts a table only if it has the expected columns and belongs to the outbox's owner. The owner matters in
+-- a schema where other roles may create tables, because one of those roles could have created a table with that name.
 CREATE FUNCTION outbox_parked_table(outbox regclass) RETURNS regclass
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

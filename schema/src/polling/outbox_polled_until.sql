@@ -1,5 +1,6 @@
--- Returns the creation time of a polled outbox's first unpublished row, and that of the first one that is not parked.
--- Each is infinity if there is no such row.
+-- Shows how far the polling relay has got in an outbox, for the view outbox_status. "oldest" is the creation time of the
+-- first unpublished row, in the order of the column "position". "oldest_sendable" is the creation time of the first
+-- unpublished row that is not parked. Each result is infinity if there is no such row.
 CREATE FUNCTION outbox_polled_until(outbox regclass, OUT oldest timestamptz, OUT oldest_sendable timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,14 @@
+-- Records in outbox_registry that a polling relay reads an outbox, so that the write functions leave every event in the
+-- table. Returns a warning for the relay's log, or NULL. The polling relay calls it when it starts, and then every ten
+-- seconds. If the outbox is not in the registry, the function does nothing.
+--
+-- If a CDC relay is already registered, the outbox's relay becomes "switching", which means that both kinds of relay have
+-- registered. "carries_bytes" says whether the relay can publish binary payloads and tombstones. NULL leaves the recorded
+-- value unchanged.
+--
+-- The function also does some maintenance. It runs outbox_prune_polled_flags (see below). If the outbox was already
+-- registered as polled, it also advances the outbox's bookmarks. A bookmark is the stored point at which a repeated scan
+-- can start, such as the scan for unpublished rows.
 CREATE FUNCTION outbox_polling_register(outbox regclass, carries_bytes boolean DEFAULT NULL) RETURNS text
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -25,9 +36,15 @@ $function$;
 COMMENT ON FUNCTION outbox_polling_register(regclass, boolean) IS
   'Private: registers the polling relay, and returns a warning for its log or NULL.';
 
--- Deletes the flags whose rows are published or gone, in pages of 1,000 flags. A flag is a row of outbox_fallback that
--- marks an outbox row as a fallback row. The function stops after a page whose rows are all still unpublished, and the next
--- call continues after that page.
+-- Deletes the obsolete flags of a polled outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback
+-- row. The flag is obsolete once its outbox row is published or deleted.
+--
+-- The function outbox_prune_flags has the same purpose, but examines all flags at once. This variant limits its work,
+-- because outbox_polling_register calls it repeatedly. It examines the flags in pages of 1,000, and stops after 300 pages
+-- or after a page without an obsolete flag. The next call continues after the last page that was examined.
+--
+-- Several tasks of the polling relay can call the function at the same time. If another task holds the advisory lock, that
+-- task is already doing this work, and the function returns at once.
 CREATE FUNCTION outbox_prune_polled_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

@@ -1,3 +1,9 @@
+-- Makes the relay retry parked events, and resets the count of attempts of each event. Returns the number of released
+-- events. If event_ids is NULL, the function releases all parked events of the outbox. Operators call it, directly or
+-- through outboxctl parked retry.
+--
+-- It works for both kinds of relay. The polling relay tracks its parked events in the table <outbox>_parked, and the CDC
+-- relay stores them in outbox_held.
 CREATE FUNCTION outbox_release(event_ids uuid[] DEFAULT NULL, outbox regclass DEFAULT 'outbox') RETURNS integer
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,20 @@
--- Pauses the restoring of events while a slot is close to its WAL limit. Restoring writes WAL, which every slot of the
--- server has to retain, so it could invalidate a slot. A slot whose reader is running releases that WAL after a while. By
--- default, the function waits until each slot has half of max_slot_wal_keep_size left. A slot that has not moved by the
--- deadline is not waited for again. If a slot has moved, but not far enough, the restore may use half of the room that the
--- slot has left before it waits again. For each slot that has missed a deadline, "reserves" holds the bytes that must
--- remain, or null if the slot is ignored.
+-- Performs one step of waiting for slots that are close to their WAL limit, max_slot_wal_keep_size. The script
+-- admin/3_slot.sql calls it before each batch of safety copies that it restores. Restoring writes WAL, which every slot of
+-- the server has to retain, so it could invalidate a slot. A slot whose reader is running releases that WAL after a while.
+--
+-- The caller passes both results to the next call, and repeats the call until "waiting" is NULL. It may then restore a
+-- batch.
+--
+-- - "waiting" holds the deadline of the current wait, and the restart_lsn that each awaited slot had when the wait began.
+--   The setting outbox.recovery_timeout gives the length of the wait, by default 2 minutes.
+-- - "reserves" maps a slot's name to its reserve, which is the headroom in bytes (safe_wal_size) that the slot must have
+--   left. A null value means that the slot is ignored. A slot without an entry must have half of max_slot_wal_keep_size
+--   left.
+--
+-- If a slot still has too little headroom at the deadline, the function adds an entry for it to "reserves". If the slot has
+-- advanced during the wait, its reserve becomes half of its current headroom, so the restore can use the other half before
+-- it waits again. If the slot has not advanced, the function warns, and ignores the slot from then on. It does the same if
+-- the new reserve would be below 4 MB, which is about the WAL that one batch writes.
 CREATE FUNCTION outbox_await_headroom(INOUT reserves jsonb, INOUT waiting jsonb)
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Waits until no process reads the slot, and fails after outbox.recovery_timeout. The wait is needed because Kafka Connect
--- stops a task asynchronously, so a stopped connector can still hold the slot.
+-- Waits until no process reads the slot, and fails if that takes longer than the setting outbox.recovery_timeout. The
+-- scripts recovery/repair_slot.sql and recovery/retire_slot.sql call it before they change a slot. The wait is needed
+-- because Kafka Connect stops a task asynchronously, so a stopped connector can still hold the slot.
 CREATE FUNCTION outbox_await_slot(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,10 @@
 -- Waits until the transactions that are open in this database have ended, including those that have not written yet. It
--- fails after outbox.recovery_timeout. It waits in two rounds, because a transaction that runs PREPARE TRANSACTION during
--- the first round seems to have ended. The second round finds it as a prepared transaction.
+-- fails if that takes longer than the setting outbox.recovery_timeout. The scripts recovery/repair_slot.sql and
+-- recovery/retire_slot.sql call it before they read a slot to its end, because a slot shows a transaction's changes only
+-- after the commit. The argument "slot" is used only in the error message.
+--
+-- The function waits in two rounds, because a transaction that runs PREPARE TRANSACTION during the first round seems to
+-- have ended. The second round finds it as a prepared transaction.
 CREATE FUNCTION outbox_await_transactions(slot text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,10 @@
--- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until the repair has ended. If a
--- program other than the connector has advanced the slot, writers may have stopped storing safety copies. The advance
--- cannot be detected any more once the slot is dropped, so the function records it by setting outbox_copying.healthy_age to
--- NULL, which means that writers store no copies.
+-- Marks a slot as being in repair, so that writers and OutboxCdcSource do not use it until outbox_end_repair is called. The
+-- script recovery/repair_slot.sql calls this function before it changes or drops the slot.
+--
+-- The function first checks whether another reader, meaning a program other than the connector, has advanced the slot. In
+-- that case, writers may have stopped storing safety copies. The advance cannot be detected once the slot is dropped, so
+-- the function records it by setting outbox_copying.healthy_age to NULL. That value means that writers store no copies. If
+-- a possible gap is recorded for the slot later, no part of the gap counts as covered by copies.
 CREATE FUNCTION outbox_begin_repair(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,14 @@
--- Starts to retire a slot, which means to move its undelivered events into the tables and then drop it. This step makes the
--- writers of the slot's outboxes keep their events in the tables, by recording each outbox's last position and
--- regenerating its write functions. It refuses if the slot has to be repaired first. If the slot has skipped WAL, that
--- possible gap is recorded beforehand, so that retiring the slot does not hide it.
+-- Starts to retire a slot. To retire a slot means to move its undelivered events into the outbox tables, and then to drop
+-- the slot. The script recovery/retire_slot.sql calls this function first, so that writers leave their new events in the
+-- outbox tables.
+--
+-- 1. It fails if the slot cannot be read, because the slot then has to be repaired first.
+-- 2. It records a possible gap if the slot is missing, or if the slot was recreated or advanced past WAL that the connector
+--    had not read. The evidence of such an earlier gap disappears when the slot is retired, so the gap has to be recorded
+--    here.
+-- 3. For each outbox of the slot, it stores the last value of the sequence for the column "position" in
+--    outbox_registry.retired_after. It then regenerates the outbox's write functions, which keep every row while
+--    retired_after is set.
 CREATE FUNCTION outbox_begin_retirement(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

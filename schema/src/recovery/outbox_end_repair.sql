@@ -1,7 +1,15 @@
--- Records the result of a repair, after which the slot is either decodable or gone. If the slot is gone, or its relay is
--- not OutboxCdcSource, the function also deletes the outbox's entry in outbox_marks, which says which rows the slot has
--- seen. Without OutboxCdcSource, nothing would show that the slot had been recreated by hand. Once the entry is deleted,
--- outbox_resend sends every unpublished row again.
+-- Records the result of repairing a slot. The script recovery/repair_slot.sql calls it last, when the slot either can be
+-- decoded or is gone. outbox_begin_retirement also calls it for a missing slot.
+--
+-- - If the slot is gone, the function records a possible gap. It does not restore the slot's safety copies, because
+--   admin/3_slot.sql does that later, in batches.
+-- - If the slot exists, the function records that it can be decoded with "publication" and is not in repair. It also
+--   records a possible gap if the slot has moved past WAL that the connector had not read.
+--
+-- An outbox's marks are its entry in outbox_marks, which says which rows the slot has seen. The function deletes the marks
+-- if the slot is gone, or if the outbox's relay is not OutboxCdcSource. Only that connector records how far it has read.
+-- With another relay, nothing would show that the slot had been recreated by hand, so the marks cannot be trusted. Once the
+-- marks are deleted, outbox_resend sends every unpublished row again.
 CREATE FUNCTION outbox_end_repair(slot text, publication text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,10 @@
+-- Converts the content of a logical decoding message into the format of a safety copy in outbox_copies, which is a JSON
+-- object with one member per outbox column. Returns NULL if the content is not a valid event. outbox_restore_events and
+-- outbox_cdc_copy call it for the messages that they read from a slot.
+--
+-- The message's commit time becomes the event's created_at, but only if the outbox is not partitioned. In a partitioned
+-- outbox, the partition for that time may have been dropped already. The function then omits created_at, so that the
+-- restored row gets the column's default.
 CREATE FUNCTION outbox_event_of_message(outbox regclass, content bytea, committed_at timestamptz) RETURNS json
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,15 @@
--- Records that slots are retired, which means that they are dropped on purpose and writers no longer rely on them. It marks
--- the retained rows that the slots have delivered as published, and deletes the state of the slots. Call it when their
--- undelivered events are in the tables, in the transaction that drops the slots.
+-- Records that slots are retired, which means that they are dropped on purpose and writers do not rely on them. The script
+-- recovery/retire_slot.sql calls it after moving the slots' undelivered events into the outbox tables, in the transaction
+-- that drops the slots.
+--
+-- 1. It fails if another session has made writers rely on one of the slots again.
+-- 2. It marks the RETAINED rows that the slots have delivered as published. It selects the rows that the slots saw by the
+--    column "position". The range begins above the outbox's baseline, the position above which the slots have seen every
+--    row. It ends at retired_after, the last position before the retirement began. A row in that range has been delivered
+--    unless it is listed in outbox_fallback or outbox_held. The script has already listed the rows that the slots still
+--    held in outbox_fallback.
+-- 3. It restores the safety copies of lost events, deletes the other copies, and deletes the stored state of the slots.
+-- 4. It records the LSN and the time of the retirement in outbox_retirements.
 CREATE FUNCTION outbox_forget_slots(slots text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,16 @@
--- Records a possible gap for each shard whose slot is missing or invalidated. It does so even if an earlier call has
--- already removed the slot from outbox_slots. Since that call, a new slot may have been created, used by writers and lost
--- again, all before outbox_slot_made could record it. That would leave no trace, so the gap is extended to the present. If
--- the function returns true, it has changed something, and the caller has to commit before it creates a new slot.
+-- Records a possible gap for each shard whose slot is missing or invalidated. "slot" is the slot name without the shard's
+-- suffix, and "shards" is the number of shards. admin/3_slot.sql, outbox_end_repair and outbox_slot_gone call this
+-- function. Unlike outbox_slot_gone, it does not restore safety copies, so the caller can commit the gap before it starts
+-- to restore them.
+--
+-- 1. It handles the slots that the connector has used, but whose record in outbox_slots an earlier call has already
+--    removed. Since that call, a new slot may have been created, used by writers and lost again, all before
+--    outbox_slot_made could record the new slot. That would leave no trace, so the function extends the gap to the present.
+-- 2. It removes the records of the other lost slots from outbox_slots, and records their gaps.
+-- 3. It deletes the slot's entries in outbox_marks, which say which outbox rows the slot has seen.
+--
+-- It returns true if it has changed something. The caller then has to commit before it creates a new slot, because
+-- PostgreSQL cannot create a logical slot in a transaction that has written.
 CREATE FUNCTION outbox_note_slot_gone(slot name, shards integer) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,9 @@
--- Records a possible gap because recovery has skipped the undecodable changes of a slot. It also discards the relay's
--- confirmed LSN, and the state of outbox_mark_published for the slot's outboxes.
+-- Records a possible gap for a slot that contains undecodable changes. Up to PostgreSQL 17, decoding fails at a change that
+-- was written while the slot's publication did not exist. The script recovery/repair_slot.sql skips such changes, and calls
+-- this function before it does so.
+--
+-- The function also discards two records that the skipping makes invalid. outbox_slots.relay_lsn is the highest LSN that
+-- the relay has confirmed. The entries in outbox_marks tell outbox_mark_published which outbox rows the slot has seen.
 CREATE FUNCTION outbox_note_undecodable(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,17 @@
--- Returns the inserts into the given tables, and the transactional messages, that a slot holds up to an LSN. It only peeks
--- at the changes, so the slot does not advance. The message formats are those of the logical replication protocol, version
--- 1, and the comment on each WHEN branch lists the fields of that message type. "reader" is a role that may replicate. It
--- is needed only for the first FETCH, which decodes all the changes.
+-- Returns the changes that a slot holds up to the LSN "upto": the inserts into "tables", and all transactional logical
+-- decoding messages. It omits probes. It only peeks at the changes, so the slot does not advance. outbox_restore_events,
+-- outbox_adopt and outboxctl use it to read undelivered events.
+--
+-- For an insert, the result has table_oid and column_texts, which maps each column's name to its value as text. For a
+-- logical decoding message, the result has prefix and content.
+--
+-- "reader" is a role with the REPLICATION privilege. PostgreSQL decodes all the changes during the first FETCH from the
+-- cursor, so the function switches to that role only until that FETCH has finished.
+--
+-- The function parses the output of pgoutput, in version 1 of the logical replication protocol. The first byte of a
+-- protocol message gives its type: B is the beginning of a transaction, R describes a table, I is an insert, and M is a
+-- logical decoding message. The comment on each WHEN branch lists the fields of that type in their order. The ELSE branch
+-- ignores the other types.
 CREATE FUNCTION outbox_read_slot(slot text, publication text, upto pg_lsn, reader name, tables oid[])
 RETURNS TABLE(change_lsn pg_lsn, committed_at timestamptz, table_oid oid, column_texts jsonb, prefix text, content bytea)
 LANGUAGE plpgsql
@@ -71,7 +81,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_slot(text, text, pg_lsn, name, oid[]) IS 'Private: part of the files in recovery/.';
 
--- Reads a big-endian integer, which is unsigned unless it has 8 bytes. The first byte is number 1.
+-- Reads a big-endian integer from a pgoutput message, for outbox_read_slot. The integer has the length "bytes", and starts
+-- at the byte "first", counted from 1. It is unsigned unless it has 8 bytes.
 CREATE FUNCTION outbox_read_integer(data bytea, first integer, bytes integer) RETURNS bigint
 LANGUAGE sql IMMUTABLE
 SET search_path = pg_catalog, pg_temp
@@ -81,7 +92,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_read_integer(bytea, integer, integer) IS 'Private: part of the files in recovery/.';
 
--- Splits the next field off a pgoutput message: a string that ends with a zero byte.
+-- Reads a string that ends with a zero byte from the start of "rest", which is the unread part of a pgoutput message.
+-- Returns the string as "value", and the bytes after the zero byte as "rest". outbox_read_slot calls it.
 CREATE FUNCTION outbox_read_string(INOUT rest bytea, OUT value text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

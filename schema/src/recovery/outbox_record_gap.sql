@@ -1,3 +1,26 @@
+-- Records a possible gap for each outbox of a slot. The view outbox_status shows "reason" and the period of the gap to the
+-- operator. outboxctl calls it, and so do the functions that find a slot lost, undecodable or advanced.
+--
+-- "is_slot_loss" means that the slot has lost events, which safety copies can replace. In that case, the gap omits the time
+-- during which writers stored copies. The function then also resets outbox_copying.read_from, which makes the copies due,
+-- meaning that they are to be restored.
+--
+-- For each outbox, the function does the following:
+--
+-- 1. It skips an outbox that does not use the slot. The registry has a default slot name even for such an outbox, so the
+--    name alone proves nothing. A polled outbox is always skipped. An outbox without a registered relay is skipped if its
+--    publication exists, but the table is not published.
+-- 2. After a slot loss, it computes copied_since, the time from which every event has a safety copy. That time stays NULL
+--    if the copies cannot be relied on. One such case is an outbox whose write functions lack the current code for storing
+--    copies, because a schema migration was unable to regenerate them. Another is an outbox that some role can write
+--    without the write functions.
+-- 3. It skips the outbox if every event before copied_since has been delivered or stored, because then nothing is missing.
+-- 4. It stores the reason in outbox_registry.
+-- 5. It stores the start of the gap in outbox_gap_starts, if that time is known. The start is the time up to which every
+--    event had been delivered or stored. A start that lies in the future is deleted, because it was recorded before the
+--    server's clock was set back.
+-- 6. It stores the end of the gap, which is copied_since or the present, whichever is earlier. If an earlier gap has not
+--    been cleared, the period includes that gap too.
 CREATE FUNCTION outbox_record_gap(slot text, reason text, is_slot_loss boolean) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -55,9 +78,17 @@ $function$;
 COMMENT ON FUNCTION outbox_record_gap(text, text, boolean) IS
   'Private: records a possible gap for the outboxes of a slot. If the slot has lost its events, the gap omits the time with safety copies, and those become due.';
 
--- Finds the roles that may insert and delete rows directly. Membership counts even without inheritance, because of SET
--- ROLE. A superuser can bypass all of our checks anyway, so a superuser is listed only if a role that was granted to it has
--- these privileges.
+-- Returns the names of the roles that may insert and delete an outbox's rows directly, or NULL if there are none. Such a
+-- role can write a transient event without the write functions, and that event gets no safety copy. outbox_record_gap calls
+-- this function to decide whether it can rely on the copies.
+--
+-- A login role counts as having the privileges of every role of which it is a member. This applies even without
+-- inheritance, because the login role can use SET ROLE. The exception is a membership that allows neither inheritance nor
+-- SET ROLE. From PostgreSQL 16 on, the creator of a role gets such a membership, which only lets the creator administer the
+-- role.
+--
+-- A superuser can bypass all of our checks anyway, so a superuser is listed only if a role that was granted to it has these
+-- privileges.
 CREATE FUNCTION outbox_direct_writers(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

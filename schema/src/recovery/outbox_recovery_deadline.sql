@@ -1,5 +1,5 @@
--- Returns the deadline for a wait that begins now. The setting outbox.recovery_timeout gives the duration, by
--- default 60 seconds.
+-- Returns the deadline for a wait that begins at this moment. The setting outbox.recovery_timeout gives the duration, by
+-- default 60 seconds. The functions that wait for a slot or for open transactions call it, for example outbox_await_slot.
 CREATE FUNCTION outbox_recovery_deadline() RETURNS timestamptz
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,18 @@
--- Returns the slots of an outbox, each with its publication and relay. The settings outbox.slot_name,
--- outbox.publication_name and outbox.shards override the registered values. The function fails unless it is safe to recover
--- these slots. In particular, it rejects a publication that does not belong to the slot, because the slot would then look
--- undecodable or empty. It does accept a slot that the outbox used earlier and has since left.
+-- Returns the slots of an outbox that recovery should work on. Each shard yields one JSON object with its slot name,
+-- publication and kind of relay. The result is empty if the outbox is not registered. The settings outbox.slot_name,
+-- outbox.publication_name and outbox.shards override the registered values. outboxctl recover and the scripts
+-- recovery/repair_slot.sql and recovery/retire_slot.sql call this function first.
+--
+-- The function fails in three cases, in which it would not be safe to recover a slot:
+--
+-- 1. The slot and the publication do not belong to the outbox. Read with a wrong publication, a slot would look undecodable
+--    or empty. However, an outbox can have left a slot, meaning that it used the slot earlier and is registered with
+--    another slot. The function therefore accepts an unregistered pair if the slot exists, the publication includes the
+--    outbox, and the slot is not registered with another publication.
+-- 2. The slot is not a permanent pgoutput slot of this database.
+-- 3. The publication includes an outbox that is not registered. Recovery saves only the events of registered outboxes, so
+--    the events of that outbox would be lost. The function checks the registries of all installations that belong to the
+--    current role.
 CREATE FUNCTION outbox_recovery_slots(outbox regclass) RETURNS SETOF jsonb
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,18 @@
+-- Sends up to "batch" unpublished rows of an outbox through the slot again, and returns their number. It deletes and
+-- reinserts the rows, with the same IDs, so that the slot sees new inserts. outboxctl recover and the script
+-- recovery/resend.sql call it repeatedly, until it returns 0.
+--
+-- If keep_rows is true, the rows stay in the table, as RETAINED events do, and only rows that the slot has not seen are
+-- sent. If keep_rows is false, all unpublished rows are sent and then deleted, as TRANSIENT events are.
+--
+-- 1. It refuses to delete rows that a polling relay needs. It also refuses if recovery/retire_slot.sql has taken the slot
+--    out of use.
+-- 2. For a polled outbox, it refuses if no slot works. outbox_resend_rows would refuse too, but the hint in its error tells
+--    the operator to create a slot, and no relay would read that slot.
+-- 3. It discards the record of which rows the slot has seen, in outbox_marks, if that record is out of date.
+-- 4. It calls outbox_resend_rows, which sends the rows.
+-- 5. After the last batch, it deletes the obsolete entries of outbox_fallback, the table that lists the fallback rows. It
+--    skips this step if the caller lacks the privilege.
 CREATE FUNCTION outbox_resend(
   keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL) RETURNS integer
@@ -48,10 +63,14 @@ $function$;
 COMMENT ON FUNCTION outbox_resend(boolean, integer, regclass, name, name, integer) IS
   'Sends up to `batch` unpublished rows through the slot again, with the same IDs and in the order of `position`, and returns their number. Repeat until it returns 0. With keep_rows => true it takes only rows that the slot has not seen; with false it takes all, and deletes them. It refuses unless the slot works. Slot, publication and shards default to the registered ones.';
 
--- Fails if an unpublished row has a position above the outbox's sequence, and lowers a baseline that is above the
--- sequence. The baseline is the position above which the slot has seen every row, so only rows up to the baseline are
--- resent. A resent row takes a new position from the sequence. If that position were not above the baseline, the row would
--- be resent again.
+-- Ensures that a resent row gets a "position" above the outbox's baseline. outbox_resend calls it if the rows are to be
+-- kept. The baseline, in outbox_marks, is the position above which the slot has seen every row, so only rows up to the
+-- baseline are resent. A resent row takes a new position from the outbox's sequence. If that position were not above the
+-- baseline, the row would be resent again.
+--
+-- The function fails if an unpublished row has a position above the sequence's last value. If only the baseline is above
+-- that value, the sequence was restarted after the baseline was recorded. The function then lowers the baseline to the
+-- sequence's last value.
 CREATE FUNCTION outbox_require_sequence_ahead(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -75,10 +94,20 @@ $function$;
 
 COMMENT ON FUNCTION outbox_require_sequence_ahead(regclass) IS 'Private: part of outbox_resend.';
 
--- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number. If
--- keep_rows is false, the reinserted rows are deleted at once, as transient events are. There is no default for keep_rows,
--- so that nobody deletes a retained history by accident. The INSERT sorts the deleted rows first, so all of them are
--- deleted before the first is reinserted, and no ID is in the table twice.
+-- Sends a batch of unpublished rows through the slot by deleting and reinserting them, and returns their number.
+-- outbox_resend calls it, and describes the arguments. There is no default for keep_rows, so that nobody deletes a history
+-- of RETAINED events by accident. The function fails unless the slot works. It skips the events that the relay has stored
+-- in outbox_held.
+--
+-- 1. If keep_rows is true, it reads the outbox's baseline from outbox_marks. The slot delivers the rows whose position is
+--    above the baseline, so only the rows up to the baseline are resent. The function locks that entry of outbox_marks. The
+--    lock also blocks outbox_mark_published, the housekeeping function that marks delivered rows as published.
+-- 2. It deletes and reinserts the rows in one statement, in which "kept" holds the deleted rows. The INSERT has to sort all
+--    of "kept" before it inserts the first row. All rows are therefore deleted first, and no ID is in the table twice.
+-- 3. If keep_rows is false, it deletes the reinserted rows at once. Such rows are inserted with published_at already set,
+--    as the transient rows of outbox_write are.
+-- 4. It checks the slot a second time, because resending large rows takes a while, and the slot may have been lost in the
+--    meantime. If the check fails, the error undoes the whole batch.
 CREATE FUNCTION outbox_resend_rows(keep_rows boolean, batch integer DEFAULT 1000, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox', shards integer DEFAULT 1)
 RETURNS integer
 LANGUAGE plpgsql

@@ -1,7 +1,18 @@
--- Copies the events that a slot holds up to an LSN into their outbox tables. They become fallback rows, which the relay
--- publishes in the order of an LSN that is stored for each row. The variable flag_lsn supplies that LSN. It rises in commit
--- order, and stays below the LSN of the event's commit. The function first restores the safety copies of events that the
--- slot has skipped, because those events are older.
+-- Copies the events that a slot holds up to the LSN "upto" into their outbox tables, where they become fallback rows. The
+-- slot does not advance. The scripts recovery/repair_slot.sql and recovery/retire_slot.sql call this function before they
+-- advance or drop a slot. "reader" is a role with the REPLICATION privilege, which is used to read the slot.
+--
+-- 1. It restores the safety copies of any events that the slot has skipped. These come first because they are older than
+--    the events that the slot still holds.
+-- 2. It reads the slot's inserts and logical decoding messages. Every slot receives every message of the database,
+--    including those for other slots. The function therefore takes only the messages that OutboxCdcSource would accept from
+--    this slot.
+-- 3. It stores each event temporarily in outbox_copies, in the form of a safety copy. A shard count of 0 distinguishes
+--    these rows from the writers' copies.
+-- 4. It calls outbox_restore_shard, which turns those rows into fallback rows.
+--
+-- The relay publishes fallback rows in the order of an LSN that is stored for each row. The variable flag_lsn supplies that
+-- LSN. It rises from event to event in commit order, and stays below the LSN of the event's commit record.
 CREATE FUNCTION outbox_restore_events(slot text, publication text, upto pg_lsn, reader name) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,18 @@
+-- Turns the safety copies of one shard of an outbox into fallback rows, oldest first, and returns the number of copies that
+-- it has processed. outbox_restore_copies and outbox_restore_events call it.
+--
+-- - "of_shards" is the number of shards, and "of_shard" is the shard's index. Both are 0 for the events that
+--   outbox_restore_events is moving out of a slot.
+-- - "before" selects the copies. Only those with a lower LSN are restored.
+-- - "max_rows" limits the call to one batch of at most that many copies. It also limits the batch to about max_rows times 2
+--   KB, and thus limits the WAL that one call writes. If it is NULL, all selected copies are restored.
+-- - "flag_lsn" is the LSN at which the restored rows are due. The relay publishes a fallback row before any change from
+--   that LSN on. If it is NULL, each row is due at the LSN where its copy was written.
+-- - "slot" is the slot for which a possible gap is recorded if a copy has to be dropped. That happens if a different event
+--   has the same ID.
+--
+-- When a large table of copies is restored in batches, the function keeps a bookmark, which is the LSN at which the next
+-- batch starts. A batch then does not have to step over the index entries of the copies that earlier batches have deleted.
 CREATE FUNCTION outbox_restore_shard(
   slot text, outbox regclass, of_shards integer, of_shard integer, before pg_lsn, max_rows integer, flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
@@ -45,16 +60,27 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_shard(text, regclass, integer, integer, pg_lsn, integer, pg_lsn) IS
   'Private: restores the copies of one shard before an LSN, oldest first. Each row is due at flag_lsn, or else where it was written.';
 
--- Inserts safety copies into the outbox as fallback rows. It skips an event that is held or spilled, because a second row
--- would change the event's place in the order of delivery. The restored rows get negative positions, so that they come
--- before all rows that writers have left in the table.
+-- Moves a batch of safety copies into the outbox as fallback rows, for outbox_restore_shard. "entry" is the outbox's row in
+-- the registry, and "copies" holds the ctid of each copy. Unless the outbox is polled, the function lists each row in
+-- outbox_fallback, with "flag_lsn" or, if that is NULL, with the LSN of the copy. If the outbox already has a row with the
+-- event's ID, no second row is inserted. The result is the number of copies that were dropped because a different event has
+-- the same ID.
 --
--- A safety copy is a JSON object with one member per column. In it, to_json has stored the value of an hstore column as a
--- nested object, which the type hstore cannot parse. For such a column, the function appends a second member with the same
--- name and the text form of the value. Of two members with the same name, PostgreSQL
--- uses the last.
+-- A safety copy is a JSON object with one member per column. The function first builds the SQL that converts a copy to a
+-- row:
 --
--- Errors are raised again with a new message, because the details of the original error contain the event's data.
+-- - A column that is missing from the copy gets its default. The default is evaluated only for such a column, because it
+--   can depend on the writer's session, for example on a setting that the restoring session lacks.
+-- - For an hstore column, to_json has stored the value as a nested object, which the type hstore cannot parse. The function
+--   appends a second member with the same key and the text form of the value. If two members have the same key, PostgreSQL
+--   uses the last.
+--
+-- It then inserts the rows. It skips an event that is held or spilled, because that event is already in outbox_held, and a
+-- second row would change its place in the order of delivery. The restored rows get negative values in the column
+-- "position", so that they come before all rows that writers have left in the table.
+--
+-- If the outbox rejects a row, the function raises the error again with a new message, because the details of the original
+-- error contain the event's data.
 CREATE FUNCTION outbox_restore_batch(entry outbox_registry, copies tid[], flag_lsn pg_lsn) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off SET enable_nestloop = off
@@ -126,8 +152,8 @@ $function$;
 COMMENT ON FUNCTION outbox_restore_batch(outbox_registry, tid[], pg_lsn) IS
   'Private: turns safety copies into fallback rows, unless their events are held. Returns how many it dropped, because the table has another event with their ID.';
 
--- Returns the position after which the next restored rows are numbered. Restored rows have negative positions, so this
--- is the highest negative position of an unpublished row, or -2^62 if there is none.
+-- Returns the position after which outbox_restore_batch numbers the next restored rows. Restored rows have negative
+-- positions, so the result is the highest negative position of an unpublished row, or -2^62 if there is no such row.
 CREATE FUNCTION outbox_last_restored_position(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off
@@ -142,10 +168,13 @@ $function$;
 
 COMMENT ON FUNCTION outbox_last_restored_position(regclass) IS 'Private: part of outbox_restore_batch.';
 
--- Returns the basis of the bookmark for restoring safety copies. The bookmark is the LSN at which the next batch starts,
--- and it is valid only while its basis stays the same. A transaction that was open at the first pass can add
--- a copy before the bookmark. The basis therefore changes when all those transactions have ended, which causes a second
--- pass.
+-- Returns the basis of the bookmark that outbox_restore_shard keeps. The basis is a text that is stored with the bookmark,
+-- and the bookmark is valid only while that text stays the same. "scope" identifies the outbox and the shard, and "before"
+-- is the LSN below which copies are restored.
+--
+-- A transaction that was open when the first pass over the copies began can commit a copy whose LSN is below the bookmark.
+-- The first pass would miss that copy. The basis therefore changes once all those transactions have ended. The change
+-- invalidates the bookmark, and so causes a second pass from the beginning.
 CREATE FUNCTION outbox_restore_basis(scope text, before pg_lsn) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

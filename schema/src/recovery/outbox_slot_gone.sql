@@ -1,6 +1,11 @@
--- Records that a slot is missing or invalidated, and restores its safety copies to the outbox. Call it before a new slot
--- exists. A new slot would see the inserts of the restored rows, so it would deliver these events
--- a second time, and would have to retain their WAL.
+-- Records that a slot is missing or invalidated, and restores its safety copies to the outbox as fallback rows. It also
+-- deletes the slot's entries in outbox_marks, which tell outbox_mark_published which rows the slot has seen. It returns
+-- true if there was anything to record, restore or delete. "slot" is the slot name without the shard's suffix, and "shards"
+-- is the number of shards.
+--
+-- The script admin/3_slot.sql calls this function, and so must an administrator who creates a slot by hand. The call has to
+-- be committed before the new slot is created. A slot that already existed would see the inserts of the restored rows. It
+-- would deliver these events a second time, and would have to retain their WAL.
 CREATE FUNCTION outbox_slot_gone(slot name DEFAULT 'outbox', shards integer DEFAULT 1) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
