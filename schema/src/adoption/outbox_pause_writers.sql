@@ -1,6 +1,13 @@
--- Tries to lock a table against writers, and returns whether it has the lock. Writers have to wait behind a pending lock
--- request, so the function gives up after max_pause. It first takes a SHARE UPDATE EXCLUSIVE lock, which blocks no writer,
--- and makes PostgreSQL cancel an autovacuum of the table.
+-- Makes one attempt to lock a table against writers, and returns whether it got the lock. It is called in a loop while a
+-- table is being adopted (see outbox_adopt), by outbox_end_adoption, and by outbox_await_writers.
+--
+-- 1. The function takes a SHARE UPDATE EXCLUSIVE lock. That lock blocks no writer, and makes PostgreSQL cancel an
+--    autovacuum of the table.
+-- 2. It requests the lock in the given mode. Writers have to wait behind a pending lock request, so the function gives up
+--    after max_pause.
+-- 3. After a failure, it sleeps for twice max_pause, so that the writers that had to wait can catch up, and then returns
+--    false. If the deadline has passed, it instead raises an error that names the processes with conflicting locks. Only
+--    outbox_end_adoption uses the mode ACCESS EXCLUSIVE, so the error for that mode is about ending an adoption.
 CREATE FUNCTION outbox_pause_writers(source_table regclass, max_pause interval, deadline timestamptz, mode text DEFAULT 'SHARE ROW EXCLUSIVE')
 RETURNS boolean
 LANGUAGE plpgsql

@@ -1,6 +1,11 @@
--- Queues the unpublished events of a table that outbox_adopt is adopting, and returns their number. These are the events
--- that the previous relay, which published the table before the adoption, has left behind. If they come from a slot, it
--- also lets the outbox take that slot over.
+-- Adds the backlog of a table that outbox_adopt is adopting to outbox_adoption_queue, and returns the number of events. The
+-- backlog consists of the events that the previous relay has not published. The previous relay is the program that
+-- published the table before the adoption. outbox_adoption_step calls this function, and outbox_try_adoption calls it for a
+-- rehearsal that is rolled back.
+--
+-- The function first queues the rows that an earlier adoption of the table has left in outbox_adoption_held. It then queues
+-- the unpublished events from the table itself, or from the previous relay's slot. If the events come from a slot, it also
+-- lets the outbox take that slot over.
 CREATE FUNCTION outbox_queue_backlog(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -21,8 +26,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_queue_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Returns the part of a query after FROM that selects the unpublished events in their order, from the slot or from the
--- table.
+-- Returns the SQL text with which outbox_queue_backlog selects the unpublished events in their order. The text is the part
+-- of a query after FROM, and gives each row the alias "new". It reads either the previous relay's slot or the adopted
+-- table. When it reads the table, it leaves out the rows whose events are already in outbox_adoption_queue.
 CREATE FUNCTION outbox_template_backlog(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -47,8 +53,11 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_backlog(outbox_adoptions) IS 'Private: part of outbox_adopt.';
 
--- Moves the outbox to the previous relay's slot and publication, unless the outbox has a relay or a slot of its own. The
--- caller has just decoded the whole slot, so this function also records that the slot can be read with that publication.
+-- Makes the outbox use the previous relay's slot and publication, and adds the outbox and outbox_heartbeat to that
+-- publication. The function does nothing if the outbox is sharded, or has a relay or a slot of its own.
+--
+-- The caller, outbox_queue_backlog, has just decoded the whole slot to read the unpublished events. That proves that the
+-- slot can be read with this publication, and outbox_prove_slot records the proof.
 CREATE FUNCTION outbox_take_slot(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

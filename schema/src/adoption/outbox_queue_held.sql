@@ -1,8 +1,13 @@
--- Moves the rows that wait in outbox_adoption_held to the adoption's queue, and returns the number of queued events. The
--- trigger of an adopted table (see outbox_adopt) stores a row in outbox_adoption_held if an insert does not fit the column
--- mapping, or if an update has changed an event. Such an update stays there until the argument send_updates of outbox_adopt
--- says whether updates are events. If an inserted row still exists, it is read from the adopted table instead of from the
--- stored copy, because only the table reflects later changes of its columns.
+-- Moves the rows that wait in outbox_adoption_held to outbox_adoption_queue, and returns the number of queued events.
+-- outbox_queue_backlog and outbox_adoption_step call it while outbox_adopt runs. That procedure adopts an application's
+-- table, which means that a trigger forwards the table's inserts to an outbox.
+--
+-- The trigger stores a copy of a row in outbox_adoption_held in two cases:
+-- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
+--   column was renamed. If that row still exists, this function reads it from the adopted table instead of from the copy.
+--   The table follows every later change of its columns, whereas the copy stays as it was stored.
+-- - An update has changed the event of a row. The copy stays held until the argument send_updates of outbox_adopt says what
+--   an update means. If that argument is true, the update is queued as a new event. If it is false, the copy is deleted.
 CREATE FUNCTION outbox_queue_held(adoption outbox_adoptions) RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

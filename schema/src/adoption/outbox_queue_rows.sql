@@ -1,6 +1,14 @@
--- Adds the rows that the SQL fragment "source" selects to outbox_adoption_queue. While outbox_adopt runs, the trigger on
--- the adopted table adds new inserts to the same queue. The rows from "source" are ordered before all of those. A row that
--- the trigger has already queued is not queued a second time.
+-- Converts existing rows of an adopted table (see outbox_adopt) to events, and adds the events to outbox_adoption_queue.
+-- Returns the number of rows that it has read. outbox_queue_backlog, outbox_queue_held and outbox_try_adoption call it.
+--
+-- While outbox_adopt runs, the trigger on the adopted table adds the events of new inserts to the same queue. This function
+-- gives its events a negative queue_order, so that they are sent before all events from the trigger. An event that is
+-- already in the queue is not queued a second time.
+--
+-- - "source" is the part of a query after FROM. It selects the rows in their order, with the alias "new".
+-- - "hint" is the hint of the error with which the adoption is refused if a row is not a valid event.
+-- - "is_update" is an SQL condition that is true for a row that represents an update. The event of such a row gets a new
+--   UUID.
 CREATE FUNCTION outbox_queue_rows(adoption outbox_adoptions, source text, hint text, is_update text DEFAULT 'false') RETURNS bigint
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- Raises the error with which outbox_adopt refuses to adopt a table. If the caller is outboxctl, the SQL arguments that the
--- hint suggests are rewritten as command-line options.
+-- Raises the error with which outbox_adopt and its helper functions refuse to adopt a table. The hint usually suggests
+-- arguments for outbox_adopt. If the session belongs to outboxctl, which identifies itself in the setting outbox.caller,
+-- these arguments are rewritten as command-line options.
 CREATE FUNCTION outbox_refuse_adoption(source_table regclass, reason text, hint text) RETURNS void
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -19,6 +20,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_refuse_adoption(regclass, text, text) IS 'Private: part of outbox_adopt.';
 
+-- Rewrites each argument of outbox_adopt in the text of a hint as an option of outboxctl, for outbox_refuse_adoption. For
+-- example, "send_updates => true" becomes "--adopt-arg send_updates=true". A value with special characters is quoted for a
+-- shell.
 CREATE FUNCTION outbox_adoption_flags(hint text) RETURNS text
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,18 @@
--- Stores the settings of an adoption (see outbox_adopt), and generates the trigger that forwards the adopted table's
--- inserts to the outbox. The trigger has no column list and no WHEN clause, because either would prevent ALTER COLUMN TYPE
--- on the table. The trigger's argument names the outbox, so that a polling relay can find out which outbox to read. If the
--- trigger outbox_forward_mark, which marks rows as published, has become unnecessary, it stays and does nothing. Dropping
--- it would need a lock that also waits for the table's readers. The owner of a partitioned table may execute the trigger
--- function, because creating a partition also creates the partition's triggers.
+-- Stores the settings of an adoption (see outbox_adopt), and creates the triggers on the adopted table.
+-- outbox_adoption_step calls it, and outbox_adoption_trial calls it for a rehearsal that is rolled back.
+--
+-- 1. The function grants outbox_owner the privilege USAGE on the schemas of some column types. The trigger function runs as
+--    that role, and evaluates adoption.waiting, the user's condition for the rows to send. That condition can name the type
+--    of a column, such as an enum.
+-- 2. It stores the settings in outbox_adoptions, and generates the trigger function.
+-- 3. If the table is partitioned, it grants the table's owner EXECUTE on the trigger function. The owner needs that
+--    privilege to create a partition, because creating a partition also creates the partition's triggers.
+-- 4. It creates the trigger outbox_forward, which forwards the table's inserts to the outbox. The trigger's argument names
+--    the outbox, so that a polling relay can find out which outbox to read. The trigger has no column list and no WHEN
+--    clause, because either would prevent ALTER COLUMN TYPE on the table.
+-- 5. If the adoption marks forwarded rows as published, it creates the trigger outbox_forward_mark for that purpose. If an
+--    earlier call has created this trigger and it has become unnecessary, the trigger stays and does nothing. Dropping it
+--    would need a lock that waits for the table's readers as well as its writers.
 CREATE FUNCTION outbox_save_adoption(adoption outbox_adoptions) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

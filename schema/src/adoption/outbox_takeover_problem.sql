@@ -1,6 +1,12 @@
--- Returns why a connector must not read a slot yet, or NULL. The connector skips the rows of tables other than its
--- outboxes, and then confirms their LSNs to the slot. If the slot was taken over from another relay, the skipped rows can
--- be undelivered events from that relay's table. outbox_adopt must first forward those events to an outbox.
+-- Returns the reason why our CDC connector must not read a slot yet, or NULL if it may. outbox_cdc_check calls this
+-- function when the connector checks the database.
+--
+-- The connector skips the rows of tables other than its outboxes, and then confirms their LSNs to the slot. If the slot was
+-- taken over from another relay, the skipped rows can be undelivered events from that relay's table. Those events would be
+-- lost, so outbox_adopt must first forward them to an outbox. The function reports two cases:
+-- - An adoption that uses the slot has started, but has not yet queued the slot's events.
+-- - Our connector has never registered for the slot, and no adoption has taken the slot over with this publication. In
+--   addition, the publication contains a table that looks like another relay's outbox.
 CREATE FUNCTION outbox_takeover_problem(slot text, publication text) RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,10 @@
+-- Returns the SQL expression that computes the fingerprint of a row of an adopted table (see outbox_adopt). The row must
+-- have the alias "new". A fingerprint is an array of three hashes. The first covers the aggregate ID and the event type,
+-- the second covers the creation time, and the third covers the payload.
+--
+-- A fingerprint tells two events apart if the application has reused a row's ID. The forwarding trigger and
+-- outbox_list_adopted store it in outbox_adoption_rows, the list of forwarded rows. outbox_template_unsent compares rows
+-- with that list. outbox_template_mapping can include the fingerprint in the UUID that it derives for an event.
 CREATE FUNCTION outbox_template_fingerprint(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,14 @@
--- Returns a select list that turns a row of an adopted table (see outbox_adopt) into an event. The row must have the alias
--- "new". The list parses no JSON, so it cannot fail. Where the row's own ID has to be kept, the list adds it to the event's
--- headers as __outbox.id. The relays send that value as the Kafka header "id".
+-- Returns a select list that turns a row of an adopted table (see outbox_adopt) into an event. outbox_queue_rows and
+-- outbox_template_forwarder use it. The row must have the alias "new". The list parses no JSON, so a row with invalid JSON
+-- cannot make it fail.
+--
+-- The event's ID is a UUID. It is the row's own ID if that is a UUID, and is otherwise derived from the row's ID by
+-- outbox_event_id. If adoption.is_salted is true, a derived UUID also depends on the row's contents, so that a reused ID
+-- gets a different UUID. The argument is_update is an SQL condition that is true for a row that represents an update. The
+-- event of such a row gets a new UUID.
+--
+-- For an update, and if the ID column does not have the type uuid, the list keeps the row's own ID in the event's headers
+-- as __outbox.id. The relays send that value as the Kafka header "id".
 CREATE FUNCTION outbox_template_mapping(adoption outbox_adoptions, is_update text DEFAULT 'false') RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -35,8 +43,9 @@ $function$;
 COMMENT ON FUNCTION outbox_template_mapping(outbox_adoptions, text) IS
   'Private: the event of a row. Where the condition is_update holds, it gets a new UUID.';
 
--- Converts the ID of an adopted row to a UUID. A UUID stays as it is. Any other ID is hashed to a version 8 UUID, which is
--- the same each time the row is mapped.
+-- Converts the ID of a row of an adopted table to a UUID, for the select list of outbox_template_mapping. An ID that is a
+-- UUID stays as it is. Any other ID is hashed together with "namespace" to a version 8 UUID, so the same arguments always
+-- give the same UUID. The namespace is based on the adoption's ID, so equal IDs in two tables give different UUIDs.
 CREATE FUNCTION outbox_event_id(namespace uuid, id text) RETURNS uuid
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -50,8 +59,8 @@ $function$;
 
 COMMENT ON FUNCTION outbox_event_id(uuid, text) IS 'Private: part of outbox_adopt.';
 
--- Converts the text format of java.util.Properties to a JSON object. Debezium's outbox stores a trace context in that
--- format.
+-- Converts the text format of java.util.Properties to a JSON object. Debezium's outbox table stores a trace context in that
+-- format. The select list of outbox_template_mapping calls this function to turn such a trace context into headers.
 CREATE FUNCTION outbox_properties(properties text) RETURNS jsonb
 LANGUAGE plpgsql IMMUTABLE
 SET search_path = pg_catalog, pg_temp

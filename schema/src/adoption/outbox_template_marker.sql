@@ -1,6 +1,9 @@
--- Returns two SQL fragments for the column in which an adopted table (see outbox_adopt) records that a row is published:
--- the condition for
--- unpublished rows, and the assignment that marks a row.
+-- Returns two SQL fragments for the marker of an adopted table (see outbox_adopt). The marker is the boolean or timestamp
+-- column in which the table records that a row is published. The functions that generate an adoption's queries and its
+-- trigger use these fragments:
+-- - "unpublished" is the condition for the rows whose marker is not set. If the table has no marker, the condition is
+--   "true".
+-- - "mark" is the assignment that sets the marker. If the table has no marker, it is NULL.
 CREATE FUNCTION outbox_template_marker(adoption outbox_adoptions, OUT unpublished text, OUT mark text)
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,12 @@
--- Returns the columns by which the unsent rows of an adopted table (see outbox_adopt) are sorted. A numeric ID that the
--- application assigns, instead of a sequence, may be random. Such an ID is therefore used only if the table has no column
--- with the creation time.
+-- Returns the comma-separated columns that order the waiting rows of an adopted table (see outbox_adopt), or NULL if there
+-- are no such columns. The waiting rows are the existing rows that still have to be sent. outbox_template_backlog_order
+-- builds its ORDER BY list from the result, and outbox_adopt shows the result in its messages.
+--
+-- The list has up to three parts:
+-- 1. The columns that the user has given in the argument order_by of outbox_adopt.
+-- 2. The column with the creation time, unless the ID is a serial or identity column.
+-- 3. The ID column, if it is a number. A number that the application assigns, instead of a sequence, may be random. Such an
+--    ID is therefore used only if the table has no column with the creation time.
 CREATE FUNCTION outbox_template_order(adoption outbox_adoptions) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,30 @@
+-- Holds the settings and the progress of each adoption. An adoption makes a trigger forward the inserts of an application's
+-- own table (source_table) to an outbox (outbox_table). The procedure outbox_adopt writes these rows. The previous relay is
+-- the program that published the table before the adoption. The marker is the column in which the table records that a row
+-- is published.
+--
+-- These columns need an explanation:
+-- - id: Its first eight characters are part of the name of the generated trigger function. If a row's ID is not a UUID,
+--   that ID is hashed together with this value (the namespace) to derive the event's UUID.
+-- - backlog: The events that the previous relay had not published were in the "table", or in the "slot" named in slot_name.
+--   "none" means that no existing row was to be sent.
+-- - state: In the state "queueing", the trigger writes new events to outbox_adoption_queue, and the backlog has yet to be
+--   queued. In "draining", the queued events are being moved to the outbox. In "done", the trigger writes directly to the
+--   outbox.
+-- - source_schema and source_name: source_table is an OID. If this name belongs to a table with a different OID, that table
+--   has replaced the adopted one.
+-- - waiting: The user's SQL condition for the rows to send. If it is NULL, the adoption sends the existing rows whose
+--   marker is not set, and every later insert.
+-- - order_by, send_updates and send_early: The arguments of outbox_adopt with these names.
+-- - tracking: A forwarded row either gets its "marker" set, or is added to the "list" in outbox_adoption_rows. With "none",
+--   nothing records which rows were forwarded.
+-- - presumed_sent: An SQL condition for existing rows that are treated as already sent. The adoption adds them to the list
+--   without sending them, and then clears this column.
+-- - has_gap: True while outbox_adopt repairs an adoption whose trigger was missing for a while. During that gap, the
+--   application may have deleted a listed row and reused its ID for a new event.
+-- - is_salted: If it is true, a derived UUID depends on the row's contents as well as its ID. A new event with a reused ID
+--   then gets a different UUID.
+-- - trigger_version: 1 if the trigger was generated before migration V13 of the outbox schema, and 2 otherwise.
 CREATE TABLE outbox_adoptions (
   source_table     regclass NOT NULL,
   outbox_table     regclass NOT NULL,
@@ -48,6 +75,9 @@ COMMENT ON COLUMN outbox_adoptions.is_salted IS
   'Private: whether derived UUIDs also depend on the row, so that a reused ID gets another one.';
 COMMENT ON COLUMN outbox_adoptions.trigger_version IS 'Private: 1 for a trigger from before V13.';
 
+-- Holds the events of a table whose adoption has not finished. outbox_adopt queues the table's existing unsent events here,
+-- ahead of the new events that the trigger queues. It then moves all of them to the outbox, sorted by queue_order.
+--
 -- This table copies the constraints of the outbox, so that it accepts only valid events. The statements below drop or
 -- rename the columns by which relays recognise an outbox, so that no relay mistakes the queue for an outbox.
 CREATE TABLE outbox_adoption_queue (
@@ -63,6 +93,14 @@ ALTER TABLE outbox_adoption_queue RENAME COLUMN id TO event_id;
 
 COMMENT ON TABLE outbox_adoption_queue IS 'Private: the events of a table whose adoption has not finished.';
 
+-- Lists the forwarded rows of the adopted tables whose tracking is "list". Such an adoption does not mark a row as
+-- published in the table itself. source_id is the row's ID in the adopted table. The trigger and outbox_adopt add the
+-- entries. When a row is deleted from the adopted table, the trigger deletes its entry.
+--
+-- A fingerprint consists of three hashes. The first covers the row's key (the aggregate ID) and event type, the second
+-- covers its creation time, and the third covers its payload. A row with a listed ID but a different fingerprint can be a
+-- new event that has reused the ID. An entry whose fingerprint is NULL stands for an inserted row that was not forwarded,
+-- because it did not meet the condition in outbox_adoptions.waiting.
 CREATE TABLE outbox_adoption_rows (
   adoption_id uuid NOT NULL,
   source_id   text COLLATE "C" NOT NULL,
@@ -78,6 +116,12 @@ COMMENT ON TABLE outbox_adoption_rows IS
 COMMENT ON COLUMN outbox_adoption_rows.fingerprint IS
   'Hashes of the row''s key and type, creation time, and payload, which reveal a reused ID. NULL if the row was inserted, but was not waiting.';
 
+-- Holds JSON copies of the rows that the trigger of an adopted table could not forward. The copies stay until an operator
+-- calls outbox_adopt again with the missing information. There are two kinds:
+-- - An inserted row does not fit the mapping from the table's columns to the fields of an event, for example because a
+--   column was renamed. outbox_adopt needs the new mapping.
+-- - An update has changed the event of a row (is_update). outbox_adopt needs the argument send_updates, which says whether
+--   updates are sent or ignored.
 CREATE TABLE outbox_adoption_held (
   adoption_id uuid NOT NULL,
   held_order  bigint GENERATED ALWAYS AS IDENTITY,

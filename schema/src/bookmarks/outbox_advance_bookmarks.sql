@@ -1,6 +1,15 @@
--- Moves the bookmarks of a slot's outboxes. A bookmark is the stored point at which a repeated scan can start. Each shard
--- has its own bookmark for fallback rows. The connectors of all shards share the other bookmarks, so only the connector
--- that gets the advisory lock moves those.
+-- Moves the bookmarks of a slot's outboxes forward. A bookmark is the stored point at which a repeated scan can start (see
+-- the table outbox_bookmarks). The connector OutboxCdcSource calls this function with each heartbeat, through
+-- outbox_cdc_register.
+--
+-- 1. For each outbox, the function moves the bookmark of the search for fallback rows. Each shard has its own bookmark for
+--    that search.
+-- 2. It moves the outbox's other bookmarks, which belong to the searches for missed rows, held events and spilled events.
+--    The connectors of all shards share these bookmarks, so only the connector that gets the advisory lock moves them.
+-- 3. It moves the slot's bookmark "spilled places", at which outbox_first_spilled starts to search for the slot's first
+--    spilled event.
+--
+-- The bookmarks for held and spilled events are moved only if the table outbox_held is large.
 CREATE FUNCTION outbox_advance_bookmarks(slot text) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -29,10 +38,16 @@ $function$;
 COMMENT ON FUNCTION outbox_advance_bookmarks(text) IS
   'Private: moves the bookmarks of a slot. OutboxCdcSource does that with each heartbeat.';
 
--- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states. The
--- bookmark is set 1 ms earlier, because to_timestamp rounds it. If there is no valid bookmark, the function only stores one
--- at the beginning, and leaves the scan to the next call. Adding an event invalidates the bookmark, so a scan would be
--- wasted while events are still being added.
+-- Moves a bookmark for outbox_held to the commit time of the outbox's oldest event that is in one of the given states, or
+-- to infinity if there is no such event. outbox_advance_bookmarks calls it with the bookmark's name in of_subject, which is
+-- "held" or "spilled".
+--
+-- The time is stored as a number of seconds, and to_timestamp rounds that number when it is converted back. The function
+-- subtracts a margin of 1 ms, so that the rounded bookmark cannot be later than the event.
+--
+-- If there is no valid bookmark, the function only stores a bookmark at -infinity, and leaves the scan to the next call.
+-- Each event that is added to outbox_held invalidates the bookmark, so a scan would be wasted while events are still being
+-- added.
 CREATE FUNCTION outbox_advance_held_bookmark(outbox regclass, of_subject text, states text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off

@@ -1,11 +1,21 @@
--- Moves the bookmark of a polled outbox, which is the position at which the search for unpublished rows starts. The
--- bookmark moves only up to a settled position, below which no further row can appear. A row can commit after another row
--- with a higher position. Its writer locks the outbox before it gets that position, and keeps the lock until its
--- commit is visible. One call therefore notes the last position and the transactions that have the lock. As soon as a later
--- call finds that none of these transactions has the lock, the noted position is settled. The function does nothing while a
--- prepared transaction exists, because preparing a transaction changes the holder of its locks. When the bookmark has
--- expired for the relay that maintains it (see outbox_bookmark), the scan starts from the beginning. It then also finds an
--- earlier row that someone has marked as unpublished again.
+-- Moves the bookmark of a polled outbox past its published rows. The bookmark is the value of the column "position" at
+-- which the search for unpublished rows starts. The polling relay calls this function through outbox_polling_register.
+--
+-- A row can commit after another row with a higher position. The bookmark therefore moves only up to a "settled" position,
+-- below which no further row can appear. A writer locks the outbox before it gets a position, and keeps the lock until its
+-- commit is visible. The function relies on that lock:
+-- 1. It reads the last position that was handed out, and then lists the transactions that have the lock.
+-- 2. It returns if a prepared transaction exists. Preparing a transaction changes the holder of its locks, so an
+--    uncommitted writer could seem to have ended.
+-- 3. If no transaction has the lock, the last position is settled. If some have, the function stores that position together
+--    with the list of these transactions. As soon as a later call finds that none of them has the lock, the stored position
+--    is settled.
+-- 4. It scans for the first unpublished row, and moves the bookmark to that row, but at most to just after the settled
+--    position.
+--
+-- The scan normally starts at the bookmark. For the relay, a bookmark expires after 10 minutes (see outbox_bookmark), and
+-- the scan then starts from the beginning. That scan also finds a row before the bookmark that someone has marked as
+-- unpublished again.
 CREATE FUNCTION outbox_advance_waiting_bookmark(outbox regclass) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off SET enable_sort = off

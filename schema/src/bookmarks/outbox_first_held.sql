@@ -1,3 +1,7 @@
+-- Returns the commit time at which a search of outbox_held for an outbox's events in the given state can start. No such
+-- event was committed before that time. The result is the bookmark that outbox_advance_held_bookmark has stored, or
+-- -infinity if there is no valid bookmark. Spilled events have their own bookmark, and all other states share one.
+-- outbox_count_held, outbox_oldest_held and outbox_held_problem call this function.
 CREATE FUNCTION outbox_first_held(outbox regclass, state text) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,10 @@
+-- Returns the value of the column "position" at which a search for the unpublished rows of a polled outbox can start. The
+-- result is normally the bookmark that outbox_advance_waiting_bookmark has stored. That function, outbox_polled_until, and
+-- the status queries of outboxctl and the monitor call this one.
+--
+-- The result is a position before all rows if the outbox is not polled, if this function's owner does not own the outbox,
+-- or if there is no valid bookmark. A bookmark that is beyond the next position is ignored too. Someone has then set the
+-- sequence for "position" back, so new rows would appear before the bookmark.
 CREATE FUNCTION outbox_first_waiting(outbox regclass) RETURNS bigint
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
@@ -20,10 +27,13 @@ $function$;
 COMMENT ON FUNCTION outbox_first_waiting(regclass) IS
   'Private: a position below which a polled outbox has no unpublished row.';
 
--- Returns a value that changes whenever rows may appear before the bookmark of a polled outbox, which is the position at
--- which the search for unpublished rows starts. The value includes the file node of the position sequence, because
--- restarting the sequence replaces its file. It also includes outbox_flag_basis for all shards, which detects restored
--- events: restoring events adds rows with low positions, and also changes that function's result for some shard.
+-- Returns the basis of a polled outbox's bookmark, for outbox_first_waiting and outbox_advance_waiting_bookmark. The basis
+-- is a value that changes whenever rows may appear before the bookmark, and such a change invalidates the bookmark. The
+-- value has three parts:
+-- - The file node of the outbox, which changes when the table is truncated or rewritten.
+-- - The file node of the sequence for "position", because restarting the sequence replaces its file.
+-- - The result of outbox_flag_basis, which changes when events are restored from safety copies. Restored events get low
+--   positions. The arguments -1 make that function cover all shards.
 CREATE FUNCTION outbox_waiting_basis(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,13 @@
--- Returns a value that invalidates the bookmarks (the stored starting points of scans) in outbox_held when it changes. It
--- changes whenever an event is held or, with is_spilled, whenever an event is spilled, because each such event takes a new
--- number for the column "place", which orders the events. The value is computed from the last numbers that were taken. A
--- change of an event's state does not affect the value, because the event keeps its commit time and remains either held or
--- spilled.
+-- Returns the basis of the bookmarks in outbox_held, for the functions that read or move these bookmarks. A bookmark is the
+-- stored point at which a repeated scan can start. It is valid only as long as its basis stays the same.
+--
+-- The basis changes whenever an event is held or, if is_spilled is true, whenever an event is spilled. Each such event
+-- takes a new number for the column "place", which orders the events, and the basis includes the sum of the last numbers
+-- that the slots have taken. It also includes the table's file node, which changes when the table is truncated or
+-- rewritten.
+--
+-- A change of an event's state does not affect the basis. The bookmarks remain correct, because the event keeps its commit
+-- time, and does not change from held to spilled or back.
 CREATE FUNCTION outbox_held_basis(is_spilled boolean) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

@@ -1,9 +1,20 @@
--- Stores bookmarks, which record where the relay's repeated scans can start. A deleted row stays in its index until VACUUM
--- removes it, and a long-lived snapshot prevents that removal. Without a bookmark, a statement that looks for the first row
--- would have to step over all the dead index entries that a delivered backlog has left.
+-- Stores bookmarks, which record where the relay's repeated scans can start. outbox_set_bookmark writes them, and
+-- outbox_bookmark reads them. A deleted row stays in its index until VACUUM removes it, and a long-lived snapshot prevents
+-- that removal. Without a bookmark, a statement that looks for the first row would have to step over all the dead index
+-- entries that a delivered backlog has left.
 --
--- The table is unlogged, so it writes no WAL, and joins no publication of all tables. Losing a bookmark costs only
--- time. outbox_note_new_rule also stores a list of open transactions here, and explains why that list may be lost too.
+-- - subject names the kind of scan, and scope names the outbox, shard or slot that is scanned.
+-- - start is the point at which the scan can start, such as an LSN, a position or a time, converted to a number.
+-- - basis is a value that changes whenever rows may have been added before start. A reader computes the current value, and
+--   ignores the bookmark if the stored value differs.
+-- - noted_at is the time at which the bookmark was created or last renewed. Ten minutes later, the bookmark expires for the
+--   relay, which then scans from the beginning again.
+-- - server_started is the start time of the server that stored the bookmark. A reader ignores the bookmark if its own
+--   server has a different start time, for example because a dump was restored on another server.
+--
+-- The table is unlogged, so it writes no WAL, and a publication FOR ALL TABLES does not include it. A crash empties the
+-- table, but a lost bookmark only makes the next scan slower. outbox_note_new_rule also stores a list of open transactions
+-- here. That list may be lost too, because a crash also ends those transactions.
 CREATE UNLOGGED TABLE outbox_bookmarks (
   subject        text        NOT NULL,
   scope          text        NOT NULL,
