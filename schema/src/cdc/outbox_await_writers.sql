@@ -1,7 +1,13 @@
--- Waits for the open writers of tables that join a publication, by locking those tables, on the server versions that
--- need it. Before 14.18, 15.13, 16.9 and 17.5, a slot never decodes a table that joins its publication while a transaction
--- that has written to the table is still open. The locks last until the commit that adds the tables. If one table cannot be
--- locked, the function releases the locks on the other tables, and tries again.
+-- Locks the tables in "added", in order to wait for the end of the open transactions that have written to them.
+-- admin/2_publication.sql and outbox_queue_backlog call it after they have added the tables to a publication, in the same
+-- transaction. The locks last until that transaction commits.
+--
+-- The wait is needed only before PostgreSQL 14.18, 15.13, 16.9 and 17.5. On those older versions, a slot never decodes a
+-- table that joins its publication while a transaction that has written to the table is still open. On newer versions, the
+-- function does nothing.
+--
+-- If one table cannot be locked, the function raises and catches an error, which releases its locks on the other tables. It
+-- then retries. It fails when the time in the setting outbox.recovery_timeout has passed.
 CREATE FUNCTION outbox_await_writers(added regclass[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

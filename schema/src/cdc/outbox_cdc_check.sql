@@ -1,6 +1,10 @@
--- Checks a slot and a publication for the connector, and returns one row for each result. For a problem that prevents
--- streaming, "kind" is the connector setting at fault, such as slot.name. The kinds "outbox" and "heartbeat" name the
--- tables that are in the publication. The kinds "warning" and "gap" are messages for the connector's log.
+-- Checks a slot and a publication for the connector OutboxCdcSource, and returns one row for each result. The column "kind"
+-- says what the column "detail" contains:
+-- - slot.name or publication.name: a problem that prevents streaming. The kind is the connector setting that is at fault.
+-- - heartbeat: the name of the table outbox_heartbeat, if that table is in the publication.
+-- - outbox: the name of an outbox that is in the publication.
+-- - warning: a message for the connector's log about a problem of an outbox.
+-- - gap: a message for the connector's log about a possible gap.
 CREATE FUNCTION outbox_cdc_check(slot text, publication text, OUT kind text, OUT detail text) RETURNS SETOF record
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,13 @@
+-- Records that the connector is about to confirm an LSN to its slot, by calling outbox_cdc_confirm. It also stores in
+-- outbox_reads how far the connector has read each outbox. OutboxCdcSource calls it instead of outbox_cdc_confirm when it
+-- uses probes.
+--
+-- "outboxes" and "read_lsns" are parallel arrays. They give, for each outbox, the LSN of the newest row or probe that has
+-- arrived through the slot.
+--
+-- outbox_reads.lost_lsn is the LSN at which a probe was reported as lost. The function clears it once a later row has
+-- arrived. It also clears a lost_lsn that lies beyond the end of the WAL, because such an LSN comes from another server or
+-- timeline.
 CREATE FUNCTION outbox_cdc_confirm_reads(slot text, lsn pg_lsn, outboxes oid[], read_lsns pg_lsn[]) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,12 @@
--- Decides which logical decoding messages are meant for a slot. The connector needs this check because every slot receives
--- every message, and any role can write a message.
+-- Decides which logical decoding messages are meant for a slot. The connector, outboxctl spill and the recovery of a slot
+-- need this check, because every slot receives every message, and any role can write a message.
+--
+-- "prefix" is the message's prefix, which names an outbox in the form outbox.<schema>.<table>. The result is the latest
+-- commit time that a message with this prefix may have in order to count as an event:
+-- - For an outbox of this slot or publication, the result is outbox_registry.messages_until. That is infinity while the
+--   relay reads messages. If the relay has never read messages, or the table is not registered, the result is 1970-01-01.
+-- - For a table that belongs to neither this slot nor this publication, the result is -infinity.
+-- - If the prefix names no table, the result is NULL.
 CREATE FUNCTION outbox_cdc_messages_until(slot text, publication text, prefix text) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

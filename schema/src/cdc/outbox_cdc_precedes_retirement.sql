@@ -1,7 +1,9 @@
--- Returns whether a connector's offset is from before the slot was retired, as recorded in outbox_retirements. A retired
--- slot has been given up, and its undelivered events have been saved in database tables. The function compares the commit
--- time as well as
--- the LSN, because after a move to another server the LSN could belong to the WAL of either server.
+-- Returns whether a connector's stored offset is from before its slot was retired, as recorded in outbox_retirements. To
+-- retire a slot is to drop it on purpose, after its undelivered events have been saved in database tables. OutboxCdcSource
+-- calls this function when the current slot does not contain the transaction of the stored offset.
+--
+-- "commit_lsn" and "committed_at" describe that transaction's commit. The function compares the time as well as the LSN,
+-- because after a move to another server the LSN could belong to the WAL of either server.
 CREATE FUNCTION outbox_cdc_precedes_retirement(slot text, commit_lsn pg_lsn, committed_at timestamptz) RETURNS boolean
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,12 @@
--- Records that a probe did not arrive through the slot. If this fault has already been reported and still lasts, the text
--- of the possible gap is not replaced, because the first report names the earlier start of the gap.
+-- Records that a probe did not arrive through the slot, which means that the slot may have skipped events of this outbox
+-- too. OutboxCdcSource calls it. "since" is text for the report, and describes the point from which rows may be missing.
+--
+-- 1. The function reports a possible gap in outbox_registry. If this fault has already been reported and still lasts, it
+--    keeps the first report, because that report names the earlier start of the gap.
+-- 2. It sets outbox_copying.read_from to the end of the WAL, so that all safety copies before that LSN are restored.
+-- 3. It deletes the outbox's row in outbox_marks, which records which rows the slot has seen. Every unpublished row then
+--    counts as missed.
+-- 4. It sets outbox_reads.lost_lsn, which makes writers store fallback rows until a later row or probe has arrived.
 CREATE FUNCTION outbox_cdc_probe_lost(slot text, outbox regclass, since text) RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,8 +1,25 @@
--- Registers the connector of a slot. A flag is a row of outbox_fallback that marks a fallback row and holds its LSN. Flags
--- from a restored dump or an upgraded cluster have LSNs of another WAL, so they are renumbered to come before everything in
--- this server's WAL, in their existing order. If outbox_fallback is large, an entry in outbox_bookmarks records that this
--- was done, so that the table is not scanned at every start. Registration also takes a lock before it records the outbox's
--- kind of relay, because a polling relay may be registering at the same time.
+-- Registers OutboxCdcSource as the relay of a slot's outboxes, and records changes that were made without the connector's
+-- knowledge. The connector calls it at startup, and again at its periodic checks. "messages" says whether the connector
+-- reads logical decoding messages. "carries_bytes" says whether it can publish binary payloads and tombstones, and NULL
+-- leaves that declaration unchanged.
+--
+-- 1. An outbox may still have the default slot name "outbox", although no such slot exists or is recorded. If that outbox
+--    has no relay and this slot can deliver its rows, the function assigns this slot and publication to it.
+-- 2. The function records a possible gap if the server has been promoted, restored or upgraded since the previous call. It
+--    also checks whether the slot has skipped WAL. It then stores the connector's publication and the server's identity in
+--    outbox_slots.
+-- 3. It renumbers inherited flags. A flag is a row of outbox_fallback that marks a fallback row and holds its LSN. Flags
+--    from a restored dump or an upgraded cluster have LSNs of another WAL, and their rows are older than everything in this
+--    server's WAL. They therefore get the lowest LSNs, in their existing order. If outbox_fallback is large, a bookmark (a
+--    row of outbox_bookmarks) records that this server has examined the flags, so that the table is not scanned at every
+--    call.
+-- 4. For each outbox, it records a possible gap if the publication has been changed or recreated.
+-- 5. It records the outbox's kind of relay, and the payloads that the connector supports. It takes a lock before it changes
+--    the kind of relay, because a polling relay may be registering at the same time.
+-- 6. If the outbox has no baseline and its slots work, the function records a baseline in outbox_marks. The baseline is the
+--    value of the column "position" above which the slot has seen every row. outbox_status needs it to count the rows that
+--    the slot has missed.
+-- 7. It advances the slot's other bookmarks, which store where the connector's repeated scans can start.
 CREATE FUNCTION outbox_cdc_register(slot text, publication text, messages boolean, carries_bytes boolean DEFAULT NULL) RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

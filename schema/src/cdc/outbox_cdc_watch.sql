@@ -1,7 +1,16 @@
--- Lists the outboxes to which the connector of a slot may write a probe. For each outbox, due_lsn is the LSN after which
--- the connector has to read a row of that outbox. It is the highest of the LSNs that are stored in outbox_marks and
--- outbox_reads. Stored LSNs that lie beyond the current end of the WAL are ignored, because they come from the WAL of
--- another server or timeline.
+-- Lists the outboxes to which the connector of a slot may write a probe. OutboxCdcSource calls it periodically, to decide
+-- which outboxes need a probe.
+--
+-- last_position is the last value that the outbox's sequence has handed out. The connector compares the sequence's movement
+-- with the number of rows that have arrived through the slot.
+--
+-- due_lsn asks for evidence that the slot still delivers the outbox's rows. If the connector has read no row of the outbox
+-- at or after this LSN, it writes a probe. due_lsn is the higher of two LSNs:
+-- - outbox_marks.noted_lsn, which is set when housekeeping is waiting to mark rows as published.
+-- - outbox_reads.lost_lsn, which is set when an earlier probe was lost.
+--
+-- The function ignores an LSN that lies ahead of the current end of the WAL. Such an LSN belongs to another WAL history,
+-- that is, to another server or timeline.
 CREATE FUNCTION outbox_cdc_watch(slot text)
 RETURNS TABLE (outbox regclass, table_name text, last_position bigint, due_lsn pg_lsn)
 LANGUAGE sql SECURITY DEFINER

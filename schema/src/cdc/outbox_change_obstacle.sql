@@ -1,7 +1,17 @@
--- Returns what the operator has to do next before the number of shards can be changed, or NULL. The checks are in the order
--- of the resharding procedure. One check waits for REPEATABLE READ and SERIALIZABLE transactions that are older than the
--- new publications. Such a transaction cannot see these publications, so it would keep its events in the table as fallback
--- rows.
+-- Returns why the number of shards cannot be changed yet, and what the operator has to do next. It returns NULL if the
+-- change can go ahead. Operators call it during the procedure in docs/operations/sharding.md, and outbox_change_shards
+-- calls it before it changes anything. "slot" and "publication" are the base names, from which the names for each shard are
+-- derived.
+--
+-- The function checks these conditions, in the order of that procedure:
+-- 1. The old and the new number of shards differ.
+-- 2. The slots and publications of the old and the new shards work.
+-- 3. The outbox has no held events.
+-- 4. No open transaction has a snapshot that is older than the new publications. A REPEATABLE READ or SERIALIZABLE
+--    transaction with such a snapshot cannot see these publications, so it would keep its events in the table as fallback
+--    rows.
+-- 5. The old slots have confirmed all the WAL before the start of the new slots.
+-- 6. No connector is reading an old or a new slot.
 CREATE FUNCTION outbox_change_obstacle(old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox', slot name DEFAULT 'outbox', publication name DEFAULT 'outbox')
 RETURNS text
 LANGUAGE sql

@@ -1,13 +1,18 @@
--- Changes the number of shards without a lock. The new connectors continue where the old ones have stopped, so no
--- writer waits, and only delivery pauses. Nothing is lost, because the old slots have confirmed all the WAL before the
--- start of the new slots. Events stay in order, because the old connectors have stopped before any new connector starts.
--- See
+-- Changes the number of shards of an outbox, and returns the LSN at which the new connectors continue. An operator calls it
+-- after creating the new publications and slots, and stopping the old connectors.
+--
+-- The change does not lock the outbox, so no writer waits, and only delivery pauses. Nothing is lost, because the old slots
+-- have confirmed all the WAL before the start of the new slots. Events stay in order, because the old connectors have
+-- stopped before any new connector starts. See
 -- docs/development/rationale.md#how-can-the-number-of-shards-change-without-a-lock.
 --
--- The new slots are advanced to the LSN that all old slots have confirmed. Events that a faster old shard has delivered
--- beyond that LSN are delivered again. The housekeeping function outbox_mark_published, which sets published_at, keeps its
--- progress in outbox_marks. That progress stays valid, because an old shard has published each row before that LSN, and a
--- new shard publishes each later row.
+-- 1. The function fails if outbox_change_obstacle reports an obstacle.
+-- 2. It advances the new slots to the LSN that all old slots have confirmed. The fastest old shards may have delivered
+--    events beyond that LSN, and the new shards deliver those events again.
+-- 3. It transfers the outbox's row in outbox_marks to the new shards. In that row, the housekeeping function
+--    outbox_mark_published notes which outbox rows it may mark as published. What it has noted stays true, because an old
+--    shard has published each row before that LSN, and a new shard publishes each later row.
+-- 4. It registers the new number of shards, by calling outbox_create.
 CREATE FUNCTION outbox_change_shards(
   old_shards integer, new_shards integer, outbox regclass DEFAULT 'outbox',
   slot name DEFAULT 'outbox', publication name DEFAULT 'outbox'

@@ -1,8 +1,11 @@
--- Returns the server's system identifier and timeline. The timeline could be taken from the result of pg_walfile_name, but
--- Aurora does not support that function, so it is read from the control file. From a promotion until the next checkpoint,
--- only pg_control_recovery() shows the new timeline. That checkpoint clears the value there, and pg_control_checkpoint()
--- shows it instead. pg_control_recovery() is therefore read first, so that a checkpoint between the two reads cannot hide
--- the new timeline.
+-- Returns the server's system identifier and timeline as one string. Callers such as outbox_cdc_register and
+-- outbox_drop_partitions store the string, and later compare it to notice that the server has been promoted, restored or
+-- upgraded.
+--
+-- The timeline could be taken from the result of pg_walfile_name, but Aurora does not support that function, so the
+-- timeline is read from the control file. From a promotion until the next checkpoint, only pg_control_recovery() shows the
+-- new timeline. That checkpoint clears the value there, and pg_control_checkpoint() shows it instead. pg_control_recovery()
+-- is therefore read first, so that a checkpoint between the two reads cannot hide the new timeline.
 CREATE FUNCTION outbox_cluster() RETURNS text
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, pg_temp

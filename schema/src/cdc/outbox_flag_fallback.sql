@@ -1,5 +1,11 @@
--- Marks outbox rows as fallback rows, by inserting a flag for each into outbox_fallback. It locks that table before it
--- reads the LSN, because outbox_advance_flag_bookmark relies on the lock to detect flags that are not committed yet.
+-- Marks outbox rows as fallback rows, by inserting a flag for each row into outbox_fallback. The write functions call it
+-- when the slot cannot deliver their events, and outbox_replay_unmarked calls it for rows that are to be published again.
+-- The three arrays are parallel, and describe the rows. If "is_retained" is true, the connector marks the rows as published
+-- after their delivery instead of deleting them.
+--
+-- Each flag holds the LSN of the current end of the WAL. The function locks outbox_fallback before it reads that LSN. The
+-- lock tells outbox_advance_flag_bookmark that a flag may be uncommitted. That function stores the LSN at which the
+-- connector's search for flags starts, and must not move the start beyond an uncommitted flag.
 CREATE FUNCTION outbox_flag_fallback(
   outbox regclass, positions bigint[], ids uuid[], aggregate_ids text[], is_retained boolean
 ) RETURNS void

@@ -1,3 +1,6 @@
+-- Deletes the obsolete flags of an outbox. A flag is a row of outbox_fallback that marks an outbox row as a fallback row.
+-- It is obsolete when that outbox row has been deleted or marked as published. outbox_resend calls this function after it
+-- has sent the unpublished rows again.
 CREATE FUNCTION outbox_prune_flags(outbox regclass) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,7 @@
--- Returns the OIDs and versions of the catalog rows that put the table into the publications of all shards. The result
--- changes if a publication is altered, or if the table is removed and added again.
+-- Returns a string that identifies how an outbox is included in the publications of all its shards. The string consists of
+-- the OIDs and versions (xmin) of the rows in pg_publication and pg_publication_rel. It changes if a publication is
+-- altered, or if the table is removed and added again. Callers store the string in outbox_registry and outbox_marks. They
+-- compare it later to notice such a change, during which events may not have been published.
 CREATE FUNCTION outbox_publication_entry(outbox regclass, publication name, shards integer) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, outbox_home, pg_temp

@@ -1,6 +1,10 @@
--- Checks the slot and the publication of each shard. outbox_write tests the same conditions to decide whether it may delete
--- its row, or must keep it as a fallback row. For speed, outbox_write does not call this function, which builds a message.
--- RelayObstacleIT checks that the two functions agree.
+-- Checks the slot and the publication of each shard of an outbox. It returns a message about the first problem that would
+-- keep the CDC relay from delivering a new event, or NULL if there is none. Operators, outboxctl and the functions for
+-- housekeeping and recovery call it.
+--
+-- outbox_write tests the same conditions to decide whether it may delete its row, or must keep it as a fallback row. For
+-- speed, outbox_write does not call this function, which builds a message. The test RelayObstacleIT checks that the two
+-- functions agree.
 CREATE FUNCTION outbox_relay_obstacle(
   outbox regclass DEFAULT 'outbox', slot name DEFAULT NULL, publication name DEFAULT NULL, shards integer DEFAULT NULL
 ) RETURNS text

@@ -1,5 +1,7 @@
--- Returns why the slot of one shard would not deliver a row that is inserted now, or NULL. It turns the code from
--- outbox_slot_check into a message.
+-- Returns why the slot of one shard would not deliver a row that is inserted now, or NULL if it would deliver the row. The
+-- function turns the code from outbox_slot_check into a message, for callers such as outbox_relay_obstacle and
+-- outbox_cdc_check. "filter" is the row filter that the shard's publication must have, or NULL for an outbox without
+-- shards.
 CREATE FUNCTION outbox_shard_obstacle(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE sql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,9 @@
--- Checks whether a slot would deliver a row that is inserted now. The same code works on every server version, so the
--- generated write functions that use this check remain safe after pg_upgrade.
+-- Checks whether a slot would deliver a row that is inserted into the table "outbox" now. It returns NULL if so, and
+-- otherwise a code such as slot_missing, which outbox_shard_obstacle turns into a message. "filter" is the row filter that
+-- the publication of a shard must have, or NULL for an outbox without shards. The functions for the connector, for spilling
+-- and for recovery call it.
+--
+-- The check is the same on every server version, so the generated write functions that use it remain safe after pg_upgrade.
 CREATE FUNCTION outbox_slot_check(outbox regclass, slot text, publication text, filter text) RETURNS text
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
@@ -12,11 +16,20 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_check(regclass, text, text, text) IS
   'Private: NULL if the slot would deliver a row that is inserted now, otherwise a code that outbox_shard_obstacle explains.';
 
--- Evaluates the conditions of outbox_slot_check. The write functions cache the result of this check, and call this function
--- again whenever the cached result has expired.
+-- Evaluates the conditions of outbox_slot_check. "fault" is the code that outbox_slot_check returns. "keeps_wal" is true
+-- while the WAL that the slot needs is within the limit max_slot_wal_keep_size. The write functions call this function
+-- directly. They cache a successful check, and call the function again when the cached result has expired.
 --
--- It has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's constants.
--- Every caller fixes its search_path, and only the owner may call it.
+-- The fault slot_unproven applies only up to PostgreSQL 17, where decoding fails at any change that was written while the
+-- publication did not exist. It means that the slot may be older than the publication, and that nothing has shown the slot
+-- to be decodable.
+--
+-- The query reads the columns prqual and prattrs of pg_publication_rel, which PostgreSQL 14 lacks. The subquery postgres_14
+-- therefore supplies a row with NULL columns of the same names. On PostgreSQL 14, the names resolve to that row.
+--
+-- The function has no SET clause, so that PostgreSQL inlines it into the caller's query and plans it with the caller's
+-- constants. It is safe without its own search_path, because every caller sets a fixed search_path, and only the function's
+-- owner may call it.
 CREATE FUNCTION outbox_slot_state(outbox regclass, slot text, publication text, filter text)
 RETURNS TABLE (fault text, keeps_wal boolean)
 LANGUAGE sql STABLE
@@ -60,10 +73,14 @@ $function$;
 COMMENT ON FUNCTION outbox_slot_state(regclass, text, text, text) IS
   'Private: the code of outbox_slot_check, and whether the slot is within its limit of WAL.';
 
--- Returns a message unless the publication publishes the outbox's inserts with exactly this row filter. PostgreSQL ignores
--- the filter if the publication also includes the table's whole schema, or if it publishes partitions under their own
--- names. PostgreSQL 14 lacks the catalog entries for row filters and schemas that the query reads. The function is
--- therefore written in PL/pgSQL, which resolves names only when it runs a statement.
+-- Checks the row filter of a shard's publication, for outbox_slot_state. It returns NULL if the publication publishes the
+-- outbox's inserts with exactly this filter, and a message if it does not. PostgreSQL ignores the filter if the publication
+-- also includes the table's whole schema, or if it publishes partitions under their own names. The function reports those
+-- two cases too.
+--
+-- PostgreSQL 14 lacks the catalog entries for row filters and schemas that the query reads, so an SQL function with this
+-- query could not be created there. The function is therefore written in PL/pgSQL, which resolves names only when it runs a
+-- statement.
 CREATE FUNCTION outbox_filter_obstacle(outbox regclass, publication text, filter text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, outbox_home, pg_temp

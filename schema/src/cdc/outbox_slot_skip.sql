@@ -1,6 +1,10 @@
--- Detects that a slot has moved beyond outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. The relay
--- updates relay_lsn first, and then confirms the LSN to the slot. This function reads the two in the opposite order, so
--- that it cannot mistake a concurrent confirmation for skipped WAL.
+-- Returns a message if a slot has skipped WAL, and NULL if it has not. A slot has skipped WAL if it is ahead of
+-- outbox_slots.relay_lsn, the highest LSN that the relay has confirmed. That happens when the slot is recreated, or
+-- advanced by another program. The function changes nothing. outbox_status reports its message, and outbox_note_slot_skip
+-- acts on it.
+--
+-- The relay updates relay_lsn first, and then confirms the LSN to the slot. This function reads the slot first and
+-- relay_lsn second, so that it cannot mistake a concurrent confirmation for skipped WAL.
 CREATE FUNCTION outbox_slot_skip(slot text) RETURNS text
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, pg_temp

@@ -1,6 +1,9 @@
--- Returns the current end of the WAL. If wal_level is not logical, it returns the LSN of the last checkpoint instead,
--- because pg_current_wal_insert_lsn() then raises an error on Aurora. That LSN is good enough: no logical slot exists at
--- such a wal_level, and changing wal_level takes a restart. The last checkpoint therefore lies after all slots that existed
+-- Returns the current end of the WAL. Callers such as outbox_flag_fallback store this LSN, in order to tell what has
+-- already been written from what a slot reads later.
+--
+-- If wal_level is not logical, the function returns the LSN of the last checkpoint instead, because
+-- pg_current_wal_insert_lsn() then raises an error on Aurora. That LSN is good enough: no logical slot exists at such a
+-- wal_level, and changing wal_level takes a restart. The last checkpoint therefore lies after all slots that existed
 -- earlier, and before all slots that are created later.
 CREATE FUNCTION outbox_wal_end() RETURNS pg_lsn
 LANGUAGE plpgsql VOLATILE

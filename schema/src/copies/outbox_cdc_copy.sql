@@ -1,7 +1,16 @@
--- Stores safety copies of events that have been decoded from a slot, and returns their number. An event is not copied if
--- its row is still in the outbox, as a retained row is, or if its writer has already stored a
--- safety copy. The LSN of a writer's copy lies between the event and its commit, so only that range of outbox_copies is
--- searched.
+-- Stores safety copies of events that have been decoded from a slot, and returns the number of copies stored. outboxctl
+-- spill calls it when it cannot advance the slot, so that the events survive if the slot is lost.
+--
+-- "of_outbox" is the OID of the outbox. The four arrays are parallel, and have one element for each event:
+-- - lsns: the event's LSN.
+-- - micros: its commit time, in microseconds since 1970.
+-- - is_message: whether the event is a logical decoding message instead of a row.
+-- - contents: the content of the message, or for a row a JSON object with the text of each column.
+--
+-- An event is not copied if its row is still in the outbox, as a RETAINED row is. Nor is it copied if its writer has
+-- already stored a safety copy. The LSN of a writer's copy lies between the event's LSN and the commit. The function
+-- therefore searches outbox_copies only from the first event's LSN to "end_lsn", an LSN by which all the given events have
+-- committed.
 CREATE FUNCTION outbox_cdc_copy(
   slot text, publication text, of_outbox bigint, lsns bigint[], micros bigint[], end_lsn bigint, is_message boolean[], contents bytea[])
 RETURNS bigint

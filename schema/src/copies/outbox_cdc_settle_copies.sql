@@ -1,7 +1,15 @@
--- Deletes the safety copies below the slot's restart_lsn. Their events are delivered, because a transaction that wrote
--- before restart_lsn has committed before confirmed_flush_lsn. The slot's position is read before outbox_slots.relay_lsn,
--- the highest LSN that the relay has confirmed. With that order of the reads, a slot that has been recreated is always
--- found to be ahead of relay_lsn, and in that case nothing is deleted.
+-- Restores one batch of a slot's safety copies, deletes another batch, and returns the two numbers. OutboxCdcSource,
+-- outboxctl spill and outbox_beat call it. max_rows limits each batch, for each outbox.
+--
+-- 1. The function turns the copies of events that the slot has lost into fallback rows (see outbox_restore_copies).
+-- 2. It deletes the copies that the slot has passed, which are those below the slot's restart_lsn. Their events are
+--    delivered, because a transaction that wrote before restart_lsn has committed before confirmed_flush_lsn. Copies below
+--    outbox_copying.read_from are not deleted, because the slot may have skipped their events.
+-- 3. If outbox_copies is large, the function stores in outbox_bookmarks the LSN at which the next deletion can start.
+--
+-- Step 2 reads the slot's position first. Its next statement reads outbox_slots.relay_lsn, the highest LSN that the relay
+-- has confirmed. With that order, a slot that has been recreated is always found to be ahead of relay_lsn, and in that case
+-- nothing is deleted.
 CREATE FUNCTION outbox_cdc_settle_copies(slot text, max_rows integer, OUT restored bigint, OUT deleted bigint)
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,3 +1,6 @@
+-- Returns the time at which the event of an outbox's oldest safety copy was written, or NULL if the outbox has no copies.
+-- outboxctl status shows this time. The search starts at the LSN that outbox_cdc_settle_copies has stored in
+-- outbox_bookmarks, so that it does not step over the index entries of deleted copies.
 CREATE FUNCTION outbox_copies_since(outbox regclass) RETURNS timestamptz
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

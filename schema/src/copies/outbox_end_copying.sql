@@ -1,3 +1,8 @@
+-- Removes the safety copies of a slot that OutboxCdcSource will not read any more. outbox_set_relay calls it when another
+-- kind of relay takes over, and outbox_forget_slots calls it when the slot is dropped on purpose.
+--
+-- The function first turns the copies of events that the slot has lost into fallback rows. It then deletes the remaining
+-- copies. It also deletes the slot's row in outbox_copying, so that writers store no further copies.
 CREATE FUNCTION outbox_end_copying(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,7 +1,12 @@
--- Discards a slot's stored times that lie in the future because the server's clock was set back. If they were kept, they
--- would look like progress of the relay once the clock reached them. The function sets acknowledged_at to -infinity, which
--- has two effects. Writers store a safety copy of every event. And outbox_beat ignores the acknowledgment times that the
--- connector reports, because those times can still date from before the clock was set back.
+-- Discards a slot's stored times if any of them lies in the future because the server's clock was set back. The times are
+-- those of the slot's heartbeats and of its row in outbox_copying. If they were kept, they would look like progress of the
+-- relay once the clock reached them. outbox_beat and outbox_set_copy_after call this function.
+--
+-- The function sets acknowledged_at, the time up to which Kafka has acknowledged every record, to -infinity. That has two
+-- effects:
+-- - Writers store a safety copy of every event.
+-- - outbox_beat ignores the acknowledged times that the connector reports, because those times can still date from before
+--   the clock was set back. It accepts them again once the slot has confirmed a new heartbeat.
 CREATE FUNCTION outbox_forget_future_times(slot text) RETURNS void
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

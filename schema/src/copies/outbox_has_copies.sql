@@ -1,3 +1,5 @@
+-- Returns whether any outbox that a slot serves has a safety copy. The copies of the outbox's other shards count too.
+-- Callers such as outbox_beat use it to skip the restoring and deleting of copies when there are none.
 CREATE FUNCTION outbox_has_copies(slot text) RETURNS boolean
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off

@@ -1,3 +1,10 @@
+-- Returns whether there are safety copies of events that a slot can no longer deliver. admin/3_slot.sql calls it to find
+-- out whether it has to restore copies.
+--
+-- If the slot is missing or invalidated, every copy counts. If the slot has been recreated, or advanced by another program,
+-- the copies before its confirmed_flush_lsn count. In all other cases, the copies before outbox_copying.read_from count,
+-- which is the LSN since which the slot has skipped nothing. If read_from is not known, confirmed_flush_lsn takes its
+-- place.
 CREATE FUNCTION outbox_has_lost_copies(slot text) RETURNS boolean
 LANGUAGE sql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,15 @@
+-- Returns whether writers have to store safety copies, because the relay of one of the given slots is behind. The write
+-- functions call it with the slots of all shards of their outbox. "copy_after" is how long Kafka may acknowledge nothing
+-- before copying starts, or NULL for the default.
+--
+-- A slot needs copies if outbox_is_copying_due says so, with two exceptions:
+-- - The slot's row in outbox_copying comes from another PostgreSQL cluster, for example through a restored dump.
+-- - Debezium's own connector class, PostgresConnector, has taken over the slot from OutboxCdcSource. Unless that connector
+--   calls outbox_beat from its heartbeat query, nothing would update outbox_copying, and writers would store copies
+--   forever.
+--
+-- If the function lacks a privilege to check these exceptions, it returns true instead of raising the error. A needless
+-- copy does no harm, whereas the error would fail the application's write.
 CREATE FUNCTION outbox_needs_copies(slots text[], copy_after interval) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET jit = off
@@ -26,9 +38,13 @@ $function$;
 COMMENT ON FUNCTION outbox_needs_copies(text[], interval) IS
   'Private: whether the relay of one of these slots is behind.';
 
--- Returns whether the stored times of a slot call for safety copies. This is the first condition of outbox_needs_copies,
--- and the write functions also evaluate it when they check the slot. It looks one second ahead, because a writer caches the
--- answer for that long. Like outbox_slot_state, it has no SET clause, so that PostgreSQL can inline it.
+-- Returns whether the times in a slot's row of outbox_copying call for safety copies. They do once the time from
+-- outbox_copying_starts has been reached, or if the server's clock has been set back. They never do if healthy_age is NULL,
+-- which means that no connector deletes copies.
+--
+-- This is the first condition of outbox_needs_copies, and the write functions also evaluate it when they check the slot.
+-- The function looks one second ahead, because a writer caches the answer for that long. It has no SET clause, so that
+-- PostgreSQL can inline it.
 CREATE FUNCTION outbox_is_copying_due(state outbox_copying, copy_after interval) RETURNS boolean
 LANGUAGE sql VOLATILE
 AS $function$

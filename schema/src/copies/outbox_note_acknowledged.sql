@@ -1,9 +1,19 @@
--- Stores the time up to which Kafka has acknowledged every record. Writers store safety copies when that time is too old.
--- Before the first acknowledgment, they measure the age from enabled_at instead, which is the time at which the rule for
--- copying last changed. If the first acknowledged time is older
--- than enabled_at, writers begin to copy only at this call, so enabled_at is set to the current time.
+-- Stores in outbox_copying.acknowledged_at the time up to which Kafka has acknowledged every record. Writers store safety
+-- copies when that time is too old. outbox_beat calls this function for each heartbeat of a connector that deletes copies.
+-- "declared_age" is how old the acknowledged time can get while that connector is healthy.
 --
--- acknowledged_at never moves back, because a restarted task first reports the old heartbeats that its slot sends again.
+-- The function also maintains enabled_at, the time from which the current rule for copying counts. The rule consists of
+-- declared_age and the delay from outbox_set_copy_after. If the slot is lost, only events after enabled_at are assumed to
+-- have copies.
+--
+-- 1. Before the first acknowledgment, writers measure the age from enabled_at instead of acknowledged_at. If the first
+--    acknowledged time is older than enabled_at, it calls for an earlier start of copying than writers have used. Writers
+--    can follow it only from this call on, so enabled_at is set to the current time.
+-- 2. acknowledged_at never moves back. After a restart of the connector's task, the slot sends old heartbeats again, and
+--    the task first reports their old times.
+-- 3. outbox_note_new_rule may have listed transactions that were open when the rule changed. Those transactions can have
+--    written events without copies, so enabled_at keeps moving forward until they have ended.
+-- 4. If declared_age differs from the stored value, healthy_age, the function records that the rule has changed.
 CREATE FUNCTION outbox_note_acknowledged(slot text, declared_age interval, acknowledged timestamptz) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

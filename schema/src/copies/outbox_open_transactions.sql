@@ -1,6 +1,10 @@
--- Returns the IDs of the other open transactions of this database that have written something. If the role may not read
--- pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also includes the transactions of
--- other databases. Listing too many is safe, because a caller then only waits longer for the listed transactions to end.
+-- Returns the IDs of the open transactions of this database that have written something, except for the caller's own
+-- transaction. outbox_note_new_rule and outbox_note_acknowledged use it to wait for transactions that may have written
+-- events without safety copies.
+--
+-- If the role may not read pg_stat_activity or pg_prepared_xacts, the function uses pg_locks instead. That result also
+-- includes the transactions of other databases. Listing too many is safe, because a caller then only waits longer for the
+-- listed transactions to end.
 CREATE FUNCTION outbox_open_transactions() RETURNS text[]
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

@@ -1,3 +1,10 @@
+-- Sets when the writers of an outbox start to store safety copies, and regenerates the outbox's write functions. Operators
+-- call it, directly or through outboxctl install --copy-after. "after" has one of these values:
+-- - An interval from 0s to 1 year. Copying starts when Kafka has acknowledged nothing for that long, so 0s copies every
+--   event.
+-- - "never". Writers store no copies.
+-- - "default". The interval is 30 seconds. It is longer if the connector's heartbeats report Kafka's acknowledgments so
+--   rarely that 30 seconds can pass while the connector is healthy.
 CREATE FUNCTION outbox_set_copy_after(after text, outbox regclass DEFAULT 'outbox') RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp

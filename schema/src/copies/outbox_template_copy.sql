@@ -1,6 +1,9 @@
--- Returns the statement with which a write function stores safety copies. "events" is a FROM item with the columns id,
--- aggregate_id and event. The statement reads the WAL insert position for each copy. Inserting a copy itself writes WAL, so
--- the copies of one call get rising LSNs.
+-- Returns the text of the INSERT statement with which a write function stores safety copies. outbox_regenerate uses it when
+-- it generates the write functions of an outbox. "events" is the text of a FROM item with the columns id, aggregate_id and
+-- event.
+--
+-- The statement reads the WAL insert position for each copy, and stores it as the copy's LSN. Inserting a copy itself
+-- writes WAL, so the copies of one call get rising LSNs.
 CREATE FUNCTION outbox_template_copy(outbox regclass, events text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
@@ -10,7 +13,9 @@ $function$;
 
 COMMENT ON FUNCTION outbox_template_copy(regclass, text) IS 'Private: part of outbox_regenerate.';
 
--- Returns the same statement with another expression for the LSN, by which recovery orders the copies.
+-- Returns the same statement as outbox_template_copy, but takes the copy's LSN from the SQL expression "lsn". Copies are
+-- restored in the order of their LSNs. outbox_template_transient therefore passes an LSN that was read before an AFTER
+-- trigger could write a later event.
 CREATE FUNCTION outbox_template_copy_at(outbox regclass, events text, lsn text) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp

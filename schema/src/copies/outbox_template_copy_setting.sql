@@ -1,3 +1,9 @@
+-- Returns the name of the custom setting in which a writer's database session caches whether it has to store safety copies.
+-- The templates of the write functions use this name. The name contains a hash of the outbox, its slot, its number of
+-- shards and its delay before copying, so it changes when one of those changes.
+--
+-- The result is NULL if the writers of the outbox never store copies. That is the case if the registered relay is not
+-- "cdc", if the table is partitioned, or if outbox_set_copy_after has set "never".
 CREATE FUNCTION outbox_template_copy_setting(outbox regclass) RETURNS text
 LANGUAGE sql STABLE
 SET search_path = pg_catalog, pg_temp
