@@ -37,7 +37,7 @@ final class HeldTable {
   }
 
   /**
-   * Rebuilds the filter from the table, which forgets the aggregates whose events have all left.
+   * Rebuilds the filter from the table, so that the filter forgets the aggregates that have no held events any more.
    */
   void loadAggregates() throws SQLException {
     filter.clear();
@@ -84,12 +84,12 @@ final class HeldTable {
     return found.isPresent();
   }
 
-  /** Makes the next {@link #hasChanged} true. */
+  /** Makes the next call of {@link #hasChanged} return true, as if an operator had acted. */
   void forgetChanges() {
     changes = new HeldStore.OperatorChanges(-1, changes.missingTopics(), changes.parkedTopics());
   }
 
-  /** The operators' changes, as {@link #hasChanged} last read them. */
+  /** Returns what {@link #hasChanged} last read: a counter of the operators' retries and discards, and the topics whose events have to wait. */
   HeldStore.OperatorChanges changes() {
     return changes;
   }

@@ -14,7 +14,7 @@ import org.outboxconnect.relay.internal.engine.ParkedRetries;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * Retries the events of one table that are parked for a failure in an SMT or a converter. It first
+ * Automatically retries the events in one {@code outbox_held} table that were parked because an SMT or a converter failed. It first
  * probes each event, which means trying it on a copy of the SMTs and converters, and returns the
  * events that pass. An event stays parked until Kafka has acknowledged it, so the alert for parked
  * events does not clear and fire again at each retry.
@@ -36,8 +36,7 @@ final class Retries {
 
   /**
    * Reloads the events that are parked after a failure. Doing that once per pass of {@link Release}
-   * over the table is enough. These events change only when the task connects or an operator acts,
-   * and both start a pass.
+   * over the table is enough. The set of these events changes only when the task connects to the slot, or when an operator retries or discards an event. Each of those actions starts a pass.
    */
   void reload() throws SQLException {
     if (!store.canRetry()) {

@@ -44,7 +44,7 @@ public final class Triage {
    * event.
    *
    * @param record the record as the SMTs will get it
-   * @param change the same record converted to an insert, if it is an event
+   * @param change the same record in the form of an insert into an outbox table. A logical decoding message is converted to that form if it is a valid event.
    */
   record Event(SourceRecord record, SourceRecord change, @Nullable CapturedRow row) {
 
@@ -126,7 +126,7 @@ public final class Triage {
 
   /**
    * Adds the internal headers of {@link PayloadFormats}, such as the payload's format, to a record.
-   * Call it once for each record, because the rules depend on those headers.
+   * Call it once for each record, because the validation rules depend on those headers.
    */
   void note(SourceRecord record) {
     if (formats.isCarried(record)) {
@@ -163,8 +163,7 @@ public final class Triage {
   }
 
   /**
-   * Decides like {@link #decide}, but ignores that the topic is held. Use it for an event that may
-   * have to be delivered before the hold on its topic can end.
+   * Decides like {@link #decide}, but ignores {@link #parkedTopics}, the topics whose events all wait for an operator. Use it for an event that may have to be delivered before the other events of its topic can stop waiting.
    */
   Decision decideDespiteHeldTopic(Event event) {
     if (event.row == null) {
@@ -178,8 +177,7 @@ public final class Triage {
     if (violation != null) {
       return Decision.park(violation);
     } else if (isTestEvent(event)) {
-      // A test event of outboxctl is never held for its topic. If the topic is unavailable, the
-      // task later skips the event and reports that.
+      // A test event, which outboxctl writes to check the pipeline, never waits for its topic. If the topic is unavailable, the task later skips the event and reports that it did so.
       return Decision.SEND;
     }
     return switch (topics.access(topicOf(event)).accessFor(event.change, inspector)) {

@@ -50,7 +50,7 @@ public final class CdcConnection implements AutoCloseable {
       """
           .formatted(Installations.CONTAIN_FUNCTION);
 
-  /** Database work that runs with its own timeouts. */
+  /** Database calls that are passed to a method such as {@link #inTurn}, which runs them under a specific timeout. */
   public interface Work<T> {
     T run() throws SQLException;
   }
@@ -106,7 +106,7 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * The quoted schemas in which the migrations ran, as {@link #findInstallations()} last saw them.
+   * Returns the quoted names of the schemas in which the outbox migrations ran, as {@link #findInstallations()} last found them.
    */
   public List<String> installations() {
     return installations;
@@ -118,9 +118,8 @@ public final class CdcConnection implements AutoCloseable {
    */
   synchronized void findInstallations() throws SQLException {
     List<String> found = query(INSTALLATIONS, row -> row.getString(1));
-    if (!found.equals(
-        installations)) { // Keep the same list instance if nothing has changed, so that callers can
-      // compare it cheaply.
+    // Keep the same list instance if nothing has changed, so that callers can compare it cheaply.
+    if (!found.equals(installations)) {
       installations = found;
     }
   }
@@ -148,8 +147,7 @@ public final class CdcConnection implements AutoCloseable {
   }
 
   /**
-   * Returns the JDBC connection, for statements that are shared with {@code outboxctl}. Those that
-   * lock a table need {@link #inTurn}.
+   * Returns the JDBC connection, for helper classes that {@code outboxctl} uses too. If such a class runs a statement that locks a table, call it inside {@link #inTurn}, which sets the lock timeout.
    */
   Connection jdbc() {
     return connection;
@@ -177,7 +175,7 @@ public final class CdcConnection implements AutoCloseable {
   /**
    * Runs periodic work, whose statements wait only briefly for a lock.
    *
-   * @return empty if one of them did not get its lock
+   * @return the result of the work, or empty if a statement timed out while waiting for a lock
    */
   public <T> Optional<T> unlessLocked(Work<T> work) throws SQLException {
     inPeriodicWork.add(Thread.currentThread());

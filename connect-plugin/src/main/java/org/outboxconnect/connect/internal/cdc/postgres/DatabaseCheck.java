@@ -16,7 +16,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.contract.internal.connector.Plugin;
 import org.outboxconnect.contract.internal.postgresql.Installations;
 
-/** The result of checking server, role, slot and publication. Checking changes nothing. */
+/** Checks whether the server, the connector's role, the slot and the publication are ready for the CDC relay, and holds the result. The check changes nothing in the database. */
 public final class DatabaseCheck {
 
   private static final String SERVER =
@@ -30,7 +30,7 @@ public final class DatabaseCheck {
   /**
    * Builds the statements that add {@code created_at} to a publication's column lists. In
    * PostgreSQL 14, {@code pg_publication_tables} lacks the columns {@code attnames} and {@code
-   * rowfilter}. These names then resolve to the nulls of the outer row, so the query stays valid.
+   * rowfilter}. These names then resolve to the null columns of the subquery {@code postgres_14}, so the query stays valid.
    */
   private static final String ADD_CREATED_AT =
       """
@@ -74,7 +74,7 @@ public final class DatabaseCheck {
       throw new SQLException("The server is a standby, but the relay needs the primary", "25006");
     } else if (server.equals("role")) {
       // The role lacks the attribute REPLICATION, but managed services grant replication through
-      // membership in a role. So try to connect.
+      // membership in a role. So test the privilege by opening a replication connection.
       CdcConnection.tryReplication(config);
     }
     DatabaseCheck findings = new DatabaseCheck();
@@ -116,7 +116,7 @@ public final class DatabaseCheck {
   }
 
   /**
-   * Returns the problem of a schema that is too old for parking. No event can be held there yet, so
+   * Creates the problem that reports an outbox schema as too old to store parked events. Such a schema cannot contain any held events, so
    * a task that finds this problem at its start uses {@code on.violation=fail} instead of {@code
    * park}.
    */
@@ -170,8 +170,7 @@ public final class DatabaseCheck {
 
   /**
    * Finds the settings that conflict with the database's current state, for example because someone
-   * deploys an outdated configuration file that would undo a later change. Only validation runs
-   * this check. A task does not run it, so that the task can always restart.
+   * deploys an outdated configuration file that would undo a later change. This check runs only when Kafka Connect validates a configuration. A task does not run it, so that the task can always restart.
    */
   public List<Problem> harmfulChanges(CdcConnection database, CdcConfig config)
       throws SQLException {

@@ -16,8 +16,7 @@ public final class Failures {
   private Failures() {}
 
   /**
-   * Returns the innermost {@link SQLException} among the causes, because the driver also wraps
-   * errors of the server.
+   * Returns the innermost {@link SQLException} among the causes, because the JDBC driver can wrap the server's error in another {@code SQLException}.
    */
   public static Optional<SQLException> sqlCause(Throwable failure) {
     return Causes.of(failure, SQLException.class).reduce((outer, inner) -> inner);

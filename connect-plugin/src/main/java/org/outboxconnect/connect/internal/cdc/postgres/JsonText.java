@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the JSON in which events go to the database. */
+/** Writes JSON strings and arrays. The relay uses them to pass events to SQL functions. */
 final class JsonText {
 
   private JsonText() {}

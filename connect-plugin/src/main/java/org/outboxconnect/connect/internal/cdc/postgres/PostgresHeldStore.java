@@ -33,6 +33,8 @@ record PostgresHeldStore(
   private static final int AGGREGATES_PER_QUERY = 20_000;
 
   /**
+   * A change to one held event, in the form that {@code outbox_cdc_held_outcomes} takes.
+   *
    * @param outcome what happened to the held event: the lowercase name of its new {@link
    *     HeldState}, {@code delivered} if Kafka has acknowledged it, or {@code refused} if it has
    *     caused the task to fail

@@ -24,14 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the stream still carries the rows of each outbox. Heartbeats cannot show that,
- * because they pass through another table.
+ * Checks that the rows of each outbox still arrive through the slot. Heartbeats cannot show that, because they are inserted into a different table.
  *
  * <p>The check runs in rounds. Each round begins by sampling the sequence of each outbox, which
- * shows how many rows were inserted. It ends when a later heartbeat has been read from the slot. An
+ * shows how many rows were inserted. The round ends when a heartbeat that was written after those samples has been read from the slot. An
  * outbox is in doubt if its sequence has moved by more than the number of rows that arrived, or if
- * retained rows are waiting to be marked as published. Such an outbox gets a probe, a test row that
- * has to arrive through the slot, unless a later row of that outbox has arrived. A probe that is
+ * retained rows are waiting to be marked as published. The relay inserts a probe into such an outbox. A probe is a test row that has to arrive through the slot. No probe is needed if a later row of that outbox has arrived, because that row removes the doubt. A probe that is
  * still missing after the next round counts as lost.
  *
  * <p>{@link #beginRound} and {@link #recordReads} may be called on other threads.
@@ -53,8 +51,9 @@ final class PostgresProbes implements Probes {
   }
 
   /**
-   * @param dueLsn the table needs a probe unless the stream has delivered one of its rows at or
-   *     after this LSN
+   * The state of one outbox at the beginning of a round.
+   *
+   * @param dueLsn the table needs a probe unless the stream has delivered a row of the table at or after this LSN
    */
   private record Sample(long oid, String table, long lastPosition, long dueLsn, Reads reads) {}
 
@@ -139,10 +138,9 @@ final class PostgresProbes implements Probes {
       return true;
     }
     String id = String.valueOf(ChangeInspector.field(row, "id"));
-    for (Reads any :
-        byTable
-            .values()) { // Search all tables, because the probe's table may have been renamed since
-      // the probe was written.
+    // Search all tables, because the probe's table may have been renamed since the probe was
+    // written.
+    for (Reads any : byTable.values()) {
       if (id.equals(any.probe)) {
         any.probe = null;
       }
@@ -185,9 +183,7 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     long inserts = sample.lastPosition - reads.lastPosition;
     boolean isUnexplained = inserts < 0 || inserts > reads.rowsInRound;
-    // Inserts are unexplained if the sequence's movement is not covered by the rows that have
-    // arrived. If at least some rows have arrived, wait for the next round, in which a later row
-    // can show that the outbox is decoded. If no row has arrived, probe at once.
+    // Inserts are "unexplained" if the sequence has moved backwards, or has advanced by more than the number of rows that have arrived. If at least some rows have arrived, wait for the next round, in which a later row can show that the slot still delivers this outbox. If no row has arrived, probe at once.
     boolean isDue =
         reads.lsn < Math.max(reads.dueLsn, sample.dueLsn)
             || (isUnexplained && reads.rowsInRound == 0);
@@ -210,8 +206,7 @@ final class PostgresProbes implements Probes {
     Reads reads = sample.reads;
     reads.probe = attempt.probe;
     if (attempt.refusal != null) {
-      // The outbox cannot be probed, so assume that it has been read up to the sample. Without
-      // that, its retained rows would never be marked as published.
+      // The outbox cannot be probed, so assume that its rows have been read up to the LSN at which this round began. Without that assumption, housekeeping would never mark the outbox's retained rows as published.
       reads.lsn = Math.max(reads.lsn, sampledAtLsn);
       if (!reads.refusalLogged) {
         LOG.warn(

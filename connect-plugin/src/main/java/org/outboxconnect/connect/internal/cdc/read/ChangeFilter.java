@@ -27,7 +27,7 @@ import org.outboxconnect.smt.internal.message.MessageChanges;
 import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
-/** Decides what the SMT chain gets for each change. */
+/** Decides for each change from the slot whether the connector's chain of SMTs gets a record, and in which form. */
 final class ChangeFilter {
 
   private static final int MAX_CACHED = 10_000;
@@ -40,16 +40,18 @@ final class ChangeFilter {
   }
 
   /**
-   * What is known about the changes that have one schema.
+   * The cached classification of all changes whose values have the same Connect schema, that is, of the changes to one table with one definition.
    *
-   * @param envelope the schema that the chain gets
+   * @param envelope the Connect schema of the value in the records that the SMTs get
    * @param copyIn the ID of the transaction in which the table was found to be only a backup or an
    *     archive of an outbox, or 0. That result applies only to this transaction, because the table
-   *     can become an outbox later without a change to its schema
+   *     can become an outbox later without a change to its Connect schema
    */
   private record Verdict(Kind kind, Schema envelope, long copyIn) {}
 
   /**
+   * The cached period in which logical decoding messages with one prefix belong to this connector.
+   *
    * @param untilMicros the latest commit time at which a logical decoding message with a given
    *     prefix is still delivered
    * @param knownAtLsn {@code untilMicros} is up to date for the messages before this LSN, and may
@@ -116,18 +118,15 @@ final class ChangeFilter {
     return new Verdict(Kind.EVENT, ChangeEvents.withOutboxColumns(envelope), 0);
   }
 
-  /** The record that the chain gets for a change that {@link #kindOf} has just called an event. */
-  @SuppressWarnings(
-      "ReferenceEquality") // Schemas are compared by identity, because equals compares them field
-  // by field, which is slow.
+  /** Returns the record that the SMTs get for a change. {@link #kindOf} must just have classified that change as an event. */
+  @SuppressWarnings("ReferenceEquality") // Uses ==, because equals compares every field.
   SourceRecord event(SourceRecord change) {
     Schema envelope = requireNonNull(verdicts.get(change.valueSchema())).envelope;
     return envelope == change.valueSchema() ? change : ChangeEvents.withEnvelope(change, envelope);
   }
 
   /**
-   * Returns the record that the chain gets for a logical decoding message. Returns null for a
-   * message that is not this connector's to deliver.
+   * Returns the record that the chain gets for a logical decoding message. Returns null if this connector must not deliver the message, for example because the message belongs to another relay's outbox.
    *
    * @param walEnd an LSN that the server had already reached before this call, and that lies after
    *     the record
@@ -151,8 +150,7 @@ final class ChangeFilter {
     if (position.commitMicros() > window.untilMicros) {
       return null;
     }
-    // Convert the message to a row once, here. If it stayed a message, Triage, SendGate and the SMT
-    // OutboxMessage would each have to parse it.
+    // Convert the message to a row once, here. If it stayed a message, three later steps would each have to parse it: the decision whether to hold it (Triage), the task's send queue (SendGate), and the SMT OutboxMessage.
     Optional<MessageRow> event = chainNeedsRawMessages ? Optional.empty() : message.get().row();
     if (event.isPresent()) {
       return new ConvertedMessage(changes.changeOf(record, message.get(), event.get()));
@@ -162,9 +160,7 @@ final class ChangeFilter {
 
   private double messagesUntil(String prefix) throws SQLException {
     double until = catalog.messagesUntilMicros(prefix);
-    // The time is negative only if the prefix names another relay's table. If the chain has the SMT
-    // OutboxMessage, deliver all other messages, whenever they committed. That includes a message
-    // whose prefix names no table, about which the SMT OutboxGuard then decides.
+    // The time is negative only if the prefix names another relay's table. If the chain has the SMT OutboxMessage, deliver all other messages, regardless of their commit time. That includes a message whose prefix names no table. The SMT OutboxGuard then decides what happens to such a message.
     return chainReadsMessages && until >= 0 ? Double.POSITIVE_INFINITY : until;
   }
 }

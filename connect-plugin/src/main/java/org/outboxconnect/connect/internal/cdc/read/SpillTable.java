@@ -9,8 +9,7 @@ import org.outboxconnect.connect.internal.cdc.slot.Slot;
 import org.outboxconnect.connect.internal.cdc.store.SpillStore;
 
 /**
- * The changes that {@code outboxctl spill} has moved out of the slot. They precede the slot's
- * changes, and like those they are removed only from the front.
+ * The changes that {@code outboxctl spill} has moved out of the slot. They are older than the changes that are still in the slot. As in the slot, changes are removed only in order, oldest first.
  */
 public final class SpillTable {
 
@@ -38,14 +37,12 @@ public final class SpillTable {
       return stored;
     }
     // Use no offset, so that everything is sent again. An offset that points into the slot does not
-    // prove that the spilled changes were sent. Once the spilled changes are repeated, all later
-    // changes must be repeated too, or the held events would end up in the wrong order.
+    // prove that the spilled changes were sent. If the spilled changes are read again, all later changes must be read again too. An event that is already held moves to the end of the held events when it is read again, so repeating only the earlier events would put them in the wrong order.
     return Position.NONE;
   }
 
   /**
-   * Whether spilled changes were waiting when a {@code Session} (one connection to the slot) began
-   * with the offset that is still stored. Such an offset may not cover those changes.
+   * Whether Connect's stored offset fails to prove that the spilled changes were sent. That is the case if a {@code Session} (one connection to the slot) began with this same offset while spilled changes were waiting.
    */
   public boolean isOffsetStale() {
     return store.state().isOffsetStale();
@@ -79,7 +76,7 @@ public final class SpillTable {
     return store.page(Math.max(afterSequence, deletedUntil));
   }
 
-  /** Deletes the changes up to a number, and returns how many of them were events. */
+  /** Deletes the spilled changes up to a sequence number, and returns how many of them were events. */
   long delete(long untilSequence) throws SQLException {
     SpillStore.Deleted deleted = store.delete(deletedUntil, untilSequence);
     deletedUntil = deleted.until();

@@ -19,13 +19,9 @@ import org.outboxconnect.connect.internal.delivery.Receipt;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * A stream that begins with the spilled changes, so that they are filtered, merged with fallback
- * rows and parked like all others.
+ * A stream that returns the spilled changes first, and then the changes in the slot. Because both come from one stream, the spilled changes are filtered, merged with fallback rows and parked like all other changes.
  *
- * <p>It reads the spilled changes only after the slot has yielded its first change. From then on
- * the relay's reader has the slot, so no spill can add further changes before that first change.
- * The slot's changes then wait until the last spilled change is deleted, so that after a reconnect
- * the task never repeats a change without those that follow it.
+ * <p>It reads the spilled changes only after the slot has yielded its first change. From then on the relay is using the slot, so {@code outboxctl spill} cannot move any more changes out of the slot. The slot's changes then wait until the last spilled change has been deleted. If they did not wait, a reconnect could make the task send a spilled change again without repeating the changes that follow it.
  *
  * <p>Spilled changes are read in pages. A page is deleted when its {@link Receipt} shows that Kafka
  * has acknowledged it.
@@ -35,13 +31,13 @@ public final class SpilledStream implements ChangeStream {
   private static final long WAIT_MILLIS = 100;
 
   private enum State {
-    /** A spill could still add changes before the slot's first one. */
+    /** The slot has not yielded a change yet, so {@code outboxctl spill} could still add changes to the table. */
     AWAITING_SLOT,
-    /** The next poll reads a page, or waits for the receipts of the last ones. */
+    /** The next poll reads a page, or, if no page is left, waits until Kafka has acknowledged the pages that were sent. */
     READING_PAGES,
     /** The last poll has returned a page, whose changes have no receipt yet. */
     PAGE_UNSENT,
-    /** The table is empty, and the slot's changes pass through. */
+    /** No spilled change is left, so each poll returns changes from the slot. */
     DRAINED
   }
 

@@ -59,8 +59,7 @@ public final class FastPath {
   }
 
   /**
-   * Whether a class has the plugin's class loader. Debezium and the driver need that, because they
-   * load one of our classes by name.
+   * Whether a class has the plugin's class loader. Debezium and the JDBC driver must share that class loader, because each of them has to load a class of this plugin by name.
    */
   static boolean sharesClassLoader(String className) {
     try {
@@ -70,15 +69,14 @@ public final class FastPath {
     }
   }
 
-  /** Creates Debezium's task, and adapts its settings. */
+  /** Creates the fast path's variant of Debezium's task, and changes {@code settings} as that variant requires. */
   static SourceTask task(CdcConfig config, Map<String, String> settings)
       throws ReflectiveOperationException {
     settings.put("driver.socketFactory", PeekingSocketFactory.class.getName());
     settings.put("sourceinfo.struct.maker", PACKAGE + "SampledLag");
-    settings.put(
-        "poll.interval.ms",
-        "1"); // Keep this sleep short. Even on the fast path, Debezium sleeps for this interval
-    // after five empty reads.
+    // Keep the poll interval short. Even on the fast path, Debezium sleeps for this interval after
+    // five reads that have returned nothing.
+    settings.put("poll.interval.ms", "1");
     // Debezium's limits on its queue are turned off, because HandOver, which replaces that queue,
     // enforces its own limits.
     settings.put("max.queue.size", String.valueOf(Integer.MAX_VALUE));

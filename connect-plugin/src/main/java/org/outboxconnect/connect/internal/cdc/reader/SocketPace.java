@@ -31,7 +31,7 @@ public final class SocketPace {
   /** Creates an instance that initially assumes that there is no backlog. */
   public SocketPace() {}
 
-  /** Counts a message. Call it for each one. */
+  /** Counts a message. Call it for each message that is read from the replication connection. */
   public void count() {
     messages++;
   }
@@ -51,8 +51,7 @@ public final class SocketPace {
   }
 
   /**
-   * Waits until the socket has bytes to read. It waits outside the driver, whose lock stays free
-   * for confirmations and keep-alives.
+   * Waits until the socket has bytes to read. It does not wait inside a call to the JDBC driver, because that call would hold the driver's lock. Other threads need that lock to send confirmations and keep-alives.
    *
    * @return whether bytes have arrived before the deadline, which is a value of {@link
    *     System#nanoTime}

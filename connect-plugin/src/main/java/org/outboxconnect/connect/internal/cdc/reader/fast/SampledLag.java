@@ -21,8 +21,7 @@ public final class SampledLag extends PostgresSourceInfoStructMaker {
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * The schemas that all instances share. Debezium creates several instances of this class. Connect
-   * would compare their schemas field by field unless they are the same object.
+   * Caches the Connect schemas of the struct {@code source}, so that all instances of this class use the same schema object. Debezium creates several instances. If each instance had its own schema object, Connect would have to compare those schemas field by field.
    */
   private static final Map<Schema, Schema> SCHEMAS = new ConcurrentHashMap<>();
 

@@ -15,8 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the struct {@code source}, the metadata of a Debezium change event, by copying that of
- * the previous change if only their LSNs differ, as is usual within a transaction. Building and
+ * Creates the struct {@code source}, which holds the metadata of a Debezium change event. Within a transaction, the metadata of consecutive changes usually differs only in the LSN. In that case, this class copies the previous struct and replaces the LSN. Building and
  * validating a new {@code source} struct for every change takes a fifth of the time of Debezium's
  * thread.
  */
@@ -85,12 +84,11 @@ final class SourceCopies {
     };
     if (!Arrays.equals(current, inputs)) {
       Struct source = original.apply(position);
-      // The text has the form ["LSN of the last commit","LSN of this change"].
+      // Debezium's field "sequence" is a string of the form ["LSN of the last commit","LSN of this change"].
       String sequence = source.getString(SourceInfo.SEQUENCE_KEY);
       sequenceStart = sequence.substring(0, sequence.indexOf(',') + 2);
-      values =
-          ((Object[]) ACCESS.values.get(source))
-              .clone(); // Keep a copy of the values, because an SMT may change the returned struct.
+      // Keep a copy of the values, because an SMT may change the returned struct.
+      values = ((Object[]) ACCESS.values.get(source)).clone();
       inputs = current;
       return source;
     }
