@@ -25,7 +25,7 @@ final class MinutePositions {
   private OptionalLong lastMillis = OptionalLong.empty();
   private long lastBytes;
 
-  /** Adds a poll; ignores it unless it is later than the previous one. */
+  /** Records the end of WAL ({@code head}) that a poll found. A poll that is not later than the previous poll is ignored. */
   void add(Instant at, Lsn head) {
     long now = at.toEpochMilli();
     if (lastMillis.isPresent() && now <= lastMillis.getAsLong()) {
@@ -38,7 +38,8 @@ final class MinutePositions {
 
   private void mark(long then, long now, long bytes) {
     if (now - then > Duration.ofDays(1).toMillis()) {
-      size = 0; // start over: interpolating over more than a day would not show the real load
+      // Discard all recorded minutes. The previous poll is more than a day old, and interpolating over such a gap would not show the real load.
+      size = 0;
       return;
     }
     double bytesPerMilli = (bytes - lastBytes) / (double) (now - then);
@@ -85,7 +86,7 @@ final class MinutePositions {
     return positions;
   }
 
-  /** Restores saved positions; interpolation to the next poll starts from the last one. */
+  /** Restores the positions that were saved before a monitor restart. The minutes up to the next poll are later interpolated from the last saved position. */
   void restore(Instant oldestMinute, long[] positions) {
     long minute = oldestMinute.toEpochMilli() / MINUTE_MILLIS;
     for (long position : positions) {

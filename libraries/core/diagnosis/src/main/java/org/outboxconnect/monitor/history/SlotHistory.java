@@ -12,8 +12,7 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.sample.SlotSample;
 
 /**
- * The history of a slot: its WAL distances (see {@link SlotPoint}) over the last half hour, and how
- * long each of its values has been unchanged. Not thread-safe: only the polling thread uses it.
+ * The history of a slot. It records the slot's distances in the WAL over the last half hour, such as the retained bytes and the lag (see {@link SlotPoint}). It also records how long each of the slot's values has been unchanged. Here, the <em>consumer</em> is the client that reads the slot. Not thread-safe: only the polling thread uses it.
  */
 public final class SlotHistory {
 
@@ -34,7 +33,7 @@ public final class SlotHistory {
     return marks;
   }
 
-  /** Restores the times at which the positions last changed. */
+  /** Creates a history from the values that were saved before a monitor restart. These values include the times at which the slot's positions last changed. */
   static SlotHistory restored(TrackedValues marks) {
     SlotHistory history = new SlotHistory();
     history.marks = marks;
@@ -44,7 +43,7 @@ public final class SlotHistory {
   void add(ServerSample sample, SlotSample slot) {
     Instant now = sample.takenAt();
     if (!now.isAfter(lastLook)) {
-      return; // the clock was set back: ignore polls until it catches up
+      return; // The monitor's clock was set back, so polls are ignored until it catches up.
     }
     firstLook = looks == 0 ? now : firstLook;
     // The process that holds the slot at the first poll connected at an unknown earlier time. It is
@@ -61,7 +60,8 @@ public final class SlotHistory {
     if (slot.use().active()) {
       lastSilence = silent();
     } else if (confirmedFlat().compareTo(inactive()) <= 0) {
-      lastSilence = Duration.ZERO; // The slot has advanced since it became inactive.
+      // The slot has advanced since it became inactive, so the value of silentAtDisconnect() is out of date.
+      lastSilence = Duration.ZERO;
     }
     ConnectSample connector = sample.connectors().get(slot.name());
     if (!slot.use().active() || (connector != null && connector.state().equals("PAUSED"))) {
@@ -79,7 +79,7 @@ public final class SlotHistory {
     fingerprint = seen;
   }
 
-  /** The distances of the last half hour, oldest first; a copy. */
+  /** Returns a copy of the slot's distances at each poll of the last half hour, oldest first. */
   public List<SlotPoint> points() {
     return points.all();
   }
@@ -105,8 +105,7 @@ public final class SlotHistory {
   }
 
   /**
-   * For a physical slot, how long its standby has shown no sign of a usable copy of a failover
-   * slot; zero if the standby shows such a sign.
+   * How long the standby that uses this physical slot has seemed to lack a usable copy of an outbox's failover slot. A failover slot is a logical slot that PostgreSQL copies to standbys. The result is zero if the standby does not seem to lack the copy.
    */
   public Duration unsynced() {
     return marks.unsynced.value() == null ? Duration.ZERO : marks.unsynced.age(lastLook);
@@ -123,8 +122,7 @@ public final class SlotHistory {
   }
 
   /**
-   * Whether the slot has been inactive since before the first poll, for an unknown time. The server
-   * tells that time only from PostgreSQL 17 on.
+   * Whether the slot has been inactive since before the first poll, for an unknown time. Only PostgreSQL 17 and later report when a slot became inactive.
    */
   public boolean isInactiveForUnknownTime() {
     return !isStartOfAbsenceKnown;
@@ -162,8 +160,7 @@ public final class SlotHistory {
 
   /**
    * How long {@code reply_time} has been unchanged; zero if the consumer has sent no status update
-   * or its walsender is not visible. Unlike the age that the server computes, this does not depend
-   * on the consumer's clock.
+   * or its walsender is not visible. The consumer sets {@code reply_time} by its own clock, so subtracting it from the server's time would depend on that clock. This method depends only on the monitor's clock.
    */
   public Duration silent() {
     return marks.reply.value() == null ? Duration.ZERO : marks.reply.age(lastLook);
@@ -204,7 +201,7 @@ public final class SlotHistory {
   }
 
   /**
-   * How long retained WAL has grown while {@code restart_lsn} was unchanged; zero if it has not.
+   * How long the retained WAL has been growing while {@code restart_lsn} has stayed unchanged; zero if the retained WAL has not grown since {@code restart_lsn} last moved.
    */
   public Duration flatGrowth() {
     return marks.growing.ageIf(true, lastLook);
@@ -225,19 +222,18 @@ public final class SlotHistory {
     return change(SlotPoint::retained, window);
   }
 
-  /** Change of the bytes that the consumer is behind; empty if unknown. */
+  /** Change of the consumer's lag, in bytes, over the last {@code window}; empty if unknown. */
   public Optional<Long> behindChange(Duration window) {
     return change(SlotPoint::behind, window);
   }
 
-  /** Bytes that decoding has spilled or streamed over the last {@code window}; empty if unknown. */
+  /** The bytes that logical decoding has spilled to temporary files, or streamed before their transaction ended, over the last {@code window}; empty if unknown. */
   public Optional<Long> spilled(Duration window) {
     return change(SlotPoint::spilled, window);
   }
 
   /**
-   * How long decoding has spilled or streamed without completing a transaction; at most half an
-   * hour.
+   * How long logical decoding has been spilling changes to temporary files, or streaming them, without completing a transaction. The result is at most half an hour.
    */
   public Duration spilling() {
     return points.spilling();

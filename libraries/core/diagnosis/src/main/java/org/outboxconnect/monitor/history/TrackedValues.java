@@ -42,10 +42,10 @@ final class TrackedValues {
   /** Whether the next checkpoint may remove the slot's WAL. */
   final LastChange<Boolean> unreserved = new LastChange<>();
 
-  /** Whether the slot was ahead of Kafka Connect's stored offset. */
+  /** Whether the slot's confirmed LSN was ahead of the offset that Kafka Connect has stored. */
   final LastChange<Boolean> ahead = new LastChange<>();
 
-  /** Whether more rows were inserted than {@link #insertedBaseline}. */
+  /** Whether the outbox table's count of inserted rows exceeded {@link #insertedBaseline}, which means that new rows were waiting for the slot's consumer. */
   final LastChange<Boolean> inflow = new LastChange<>();
 
   /** Whether the slot retained clearly more WAL than {@link #retainedBaseline}. */
@@ -58,8 +58,7 @@ final class TrackedValues {
   final LastChange<Boolean> unused = new LastChange<>();
 
   /**
-   * The catalog_xmin of a physical slot (0 if it has none) while its standby seems to lack a usable
-   * copy of a failover slot. At all other times the value is null.
+   * Tracks how long the standby that uses this physical slot has seemed to lack a usable copy of a failover slot. During that time, the value is the physical slot's catalog_xmin, or 0 if it has none. At all other times the value is null.
    */
   final LastChange<Long> unsynced = new LastChange<>();
 
@@ -98,7 +97,7 @@ final class TrackedValues {
             .outboxOf(slot.name())
             .flatMap(outbox -> outbox.statistics().value())
             .map(OutboxStatistics::inserted);
-    // If all WAL is confirmed, so is every insert, however late the statistics count it.
+    // If the consumer has confirmed all WAL, it has also confirmed every insert, even an insert that the statistics count late. The baseline is then set to the current count.
     boolean allConfirmed = behind != null && behind <= 0;
     if (insertedBaseline == NO_BASELINE
         || allConfirmed

@@ -8,17 +8,16 @@ import org.outboxconnect.monitor.sample.Settings;
 import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalDirectory;
 
-/** WAL in the server's directory that neither slots nor settings explain. */
+/** Measures the WAL in the server's WAL directory that neither slots nor settings explain. */
 public final class UnexplainedWal {
 
   private UnexplainedWal() {}
 
   /**
-   * The bytes in excess of what slots, checkpoints and {@code wal_keep_size} retain. That estimate
-   * is inexact, so an excess counts only if the directory is more than twice as large as the
+   * Returns by how many bytes the WAL directory exceeds an estimate of the WAL that slots, checkpoints and {@code wal_keep_size} retain. The estimate is inexact, so an excess counts only if the directory is more than twice as large as the
    * estimate.
    *
-   * @return zero if all is explained; empty if the directory or the settings are hidden
+   * @return zero if no excess counts; empty if the directory's size or the settings could not be read
    */
   public static Optional<Long> bytes(ServerSample sample) {
     Optional<Settings> settings = sample.around().settings().value();

@@ -27,8 +27,7 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
 
 /**
  * Turns each sample, which holds the raw data of one poll of a server, into a {@link Look}, which
- * adds the diagnoses and trends that the monitor shows. Call it once per sample, in order. All
- * slots are recorded and assessed, but only the selected ones are shown. Not thread-safe.
+ * adds the diagnoses and trends that the monitor shows. Call {@code process} once per sample, in the order of the polls. All slots are recorded and assessed, but the result contains only the slots that {@code isShown} accepts. Not thread-safe.
  */
 public final class SampleProcessor {
 
@@ -40,7 +39,7 @@ public final class SampleProcessor {
   private final ReleasedEvents released = new ReleasedEvents();
   private final OneTableOutboxes oneTable = new OneTableOutboxes();
 
-  /** Creates a processor that shows the slots whose names pass the test. */
+  /** Creates a processor that shows only the slots whose names {@code isShown} accepts. */
   public SampleProcessor(Predicate<String> isShown, Assessor assessor, ServerHistory history) {
     this.isShown = isShown;
     this.assessor = assessor;
@@ -51,7 +50,7 @@ public final class SampleProcessor {
    * The result of processing a sample.
    *
    * @param look the data to show
-   * @param events the server events that the sample revealed
+   * @param events the changes that the sample revealed, such as the promotion of a standby, each with a description
    */
   public record Result(Look look, Map<ServerHistory.Event, String> events) {}
 

@@ -4,11 +4,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A column that exists, or changes its meaning, from some PostgreSQL version on. The newest
- * definition that is not newer than the server applies, so a future version is queried like the
- * newest known one.
+ * A column of a query whose SQL expression depends on the PostgreSQL version. The column may not exist before some version, or may change its meaning in some version. A query uses the expression for the highest version that is not newer than the server. A future version is therefore queried like the newest known version.
  *
- * @param type SQL type of the NULL that stands for it on older servers
+ * @param type the column's SQL type. A server that is too old for the column returns a NULL of this type
  * @param expressions the column's SQL expressions, each keyed by the first {@code
  *     server_version_num} that has it
  */

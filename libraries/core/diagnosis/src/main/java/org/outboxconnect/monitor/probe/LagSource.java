@@ -15,7 +15,7 @@ public interface LagSource {
    * @param confirmed the slot's confirmed LSN
    * @param head the server's end of WAL
    * @param now the time by the monitor's clock
-   * @return zero if nothing is outstanding; empty if the past is not known
+   * @return zero if the slot has confirmed all WAL; empty if no earlier positions of the server have been recorded
    */
   Optional<Duration> lag(Lsn confirmed, Lsn head, Instant now);
 }

@@ -125,12 +125,10 @@ record OutboxTable(String schema, String table) {
   }
 
   /**
-   * Reads the rows that a polling relay has not published, or the fallback rows. A polling relay
-   * sets {@code published_at} on the rows that it publishes, and {@code outbox_write} sets it on
-   * the rows that it deletes at once, so every row without that mark is waiting. The rows are read
+   * Counts the rows whose {@code published_at} is null. With a polling relay, these are the unpublished rows, because the relay sets that column on each row that it publishes. In a write mode that normally leaves no rows, these are the fallback rows, because {@code outbox_write} sets that column on each row that it deletes at once. In both cases, every such row is waiting. The rows are read
    * oldest first, because the age of the oldest row matters most.
    *
-   * @param status null if no registry lists the outbox
+   * @param status the outbox's row in {@code outbox_status}; null if no registry lists the outbox
    */
   Reading<WaitingRows> unmarked(Session session, @Nullable RelayStatus status) {
     return session.ask(
@@ -146,8 +144,7 @@ record OutboxTable(String schema, String table) {
 
   /**
    * Reads the rows that wait for a slot's consumer. With CDC, {@code published_at} is set only some
-   * time after a row was published, so its absence does not prove that the row is waiting. A row
-   * without it therefore counts only if it is no older than {@code lag}, the age of the WAL that
+   * time after a row was published, so a null in that column does not prove that the row is waiting. Such a row therefore counts only if it is no older than {@code lag}, the age of the WAL that
    * the slot has not confirmed.
    */
   Reading<WaitingRows> behindSlot(Session session, Duration lag) {
@@ -156,7 +153,7 @@ record OutboxTable(String schema, String table) {
 
   /**
    * Counts the rows that are not known to be published, up to {@link WaitingRows#LIMIT}, using the
-   * index of unpublished rows. If the table is locked, it gives up after {@code lock_timeout}.
+   * index of unpublished rows. If the table is locked, the query fails after {@code lock_timeout}.
    */
   private WaitingRows waiting(Session session, long start, Duration youngerThan, String order)
       throws SQLException {

@@ -85,7 +85,7 @@ final class Row {
     return RelayInstance.read(result, column).stream().map(Object::toString).toList();
   }
 
-  /** The problem in a row of {@code outbox_status}. */
+  /** Reads the problem that this row of {@code outbox_status} reports; null if it reports none. */
   @Nullable OutboxProblem problemOrNull() throws SQLException {
     return OutboxProblem.read(result);
   }
@@ -118,7 +118,7 @@ final class Row {
     return age == null ? Duration.ZERO : age;
   }
 
-  /** Reads whole microseconds since 1970. */
+  /** Reads a point in time, which the query returns as whole microseconds since 1970. */
   @Nullable Instant instantOrNull(String column) throws SQLException {
     Long micros = numberOrNull(column);
     return micros == null ? null : Instant.EPOCH.plus(micros, ChronoUnit.MICROS);

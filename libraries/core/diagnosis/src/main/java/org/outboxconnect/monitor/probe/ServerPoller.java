@@ -29,7 +29,7 @@ import org.outboxconnect.monitor.watch.ServerAccess;
  * Polls one server over one connection. It connects on demand and reconnects after an error, but it
  * does not resume polling while the backend of the broken connection still exists on the server.
  *
- * <p>For use by one thread at a time: a late poll is skipped, never queued. The driver limits
+ * <p>Only one thread at a time may use a poller. If a poll is due while the previous poll is still running, it is skipped, never queued. The driver limits
  * connecting to five seconds, and {@link #DEADLINE} limits the rest of a poll.
  */
 public final class ServerPoller implements AutoCloseable {
@@ -70,8 +70,7 @@ public final class ServerPoller implements AutoCloseable {
    * @param server what to poll
    * @param outboxes the outboxes in the database of that URL
    * @param clock says when a sample was taken
-   * @param walDirectoryInterval time between two measurements of the WAL directory; samples in
-   *     between repeat the last one
+   * @param walDirectoryInterval the time between two measurements of the WAL directory's size. The polls in between report the last measured size
    */
   public ServerPoller(
       ServerAccess server,
@@ -99,7 +98,7 @@ public final class ServerPoller implements AutoCloseable {
    * Polls once. A poll consists of several queries, called probes. A failed probe does not affect
    * the others, but there is no sample if the slots cannot be read.
    *
-   * @param lags provides a slot's lag, for the age of waiting rows
+   * @param lags provides the age of the WAL that a slot has not confirmed. That age decides which rows of an outbox count as waiting for the slot's consumer
    */
   public Reading<ServerSample> poll(LagSource lags) {
     if (server.isStore()) {
@@ -123,7 +122,7 @@ public final class ServerPoller implements AutoCloseable {
    *
    * @param prefix the message's prefix
    * @param text its content
-   * @return its LSN; unknown on a standby, and if the last poll lost the connection
+   * @return the message's LSN. The reading has no value on a standby, or if the last poll lost the connection
    */
   public Reading<Lsn> emit(String prefix, String text) {
     Session current = session;
@@ -148,8 +147,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   /**
-   * Aborts the connection if the work takes too long, whatever it waits for. A statement's own
-   * timeouts depend on the server; this deadline also works if the server is gone.
+   * Runs {@code work}, and aborts the connection if the work exceeds the deadline, whatever it is waiting for. A statement's own timeouts are not enough, because the server enforces them. This deadline also works if the server no longer responds.
    */
   private <T> Reading<T> withinDeadline(Session current, Probe<Reading<T>> work) {
     AtomicBoolean passed = new AtomicBoolean();
@@ -237,7 +235,7 @@ public final class ServerPoller implements AutoCloseable {
   }
 
   private void close(Session current) {
-    if (current.isClosed()) { // the connection broke, so its backend may still be running
+    if (current.isClosed()) { // The connection broke, so its backend may still be running.
       lost.add(current.backend());
     }
     current.close();

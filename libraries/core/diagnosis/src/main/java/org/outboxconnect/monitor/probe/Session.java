@@ -11,7 +11,7 @@ import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.Reading.Reason;
 import org.postgresql.PGConnection;
 
-/** One connection to a server, in autocommit: no transaction outlives a statement. */
+/** One of the monitor's connections to a PostgreSQL server. The connection is in auto-commit mode, so no transaction outlives a statement. */
 final class Session implements AutoCloseable {
 
   private static final String WHO =
@@ -44,7 +44,7 @@ final class Session implements AutoCloseable {
     T read(Row row) throws SQLException;
   }
 
-  /** Takes ownership of the connection, and closes it if the server's version cannot be read. */
+  /** Creates a session that owns the given connection. If the server's version cannot be read, this method closes the connection. */
   static Session on(Connection connection, SessionSettings settings) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(WHO);
         ResultSet result = statement.executeQuery()) {
@@ -75,8 +75,7 @@ final class Session implements AutoCloseable {
   }
 
   /**
-   * Runs a {@link Probe}, which is one query, and returns its failure as a reading instead of
-   * throwing.
+   * Runs a {@link Probe}, which is one query. The returned {@link Reading} holds either the query's result or the reason for its failure, so a failure does not throw an exception.
    */
   <T> Reading<T> ask(Probe<T> probe) {
     return ask(probe, "pg_monitor");
@@ -123,7 +122,7 @@ final class Session implements AutoCloseable {
     try {
       connection.close();
     } catch (SQLException alreadyGone) {
-      // Harmless: the next poll reconnects.
+      // A failure to close is ignored, because the next poll opens a new connection.
       return;
     }
   }

@@ -13,13 +13,13 @@ import org.outboxconnect.monitor.sample.SlotSample.Wal;
 import org.outboxconnect.monitor.sample.WalSender;
 import org.outboxconnect.monitor.sample.WalStatus;
 
-/** Reads one row of {@link SlotsProbe}. */
+/** Converts one result row of the query in {@link SlotsProbe} into a {@link SlotSample}. */
 final class SlotRow {
 
   private SlotRow() {}
 
   /**
-   * Reads a slot, or returns null for the single row that the query returns if there are no slots.
+   * Reads the slot in this row, or returns null if the row has no slot. On a server without slots, the query returns a single such row, which holds only the server's WAL position.
    */
   static @Nullable SlotSample read(Row row) throws SQLException {
     String name = row.textOrNull("slot_name");

@@ -61,7 +61,7 @@ final class StoreProbe implements AutoCloseable {
       return Reading.known(
           new ServerSample(now, null, List.of(), around, outboxes, Map.of(), discovery));
     } catch (StoreAdminException | UncheckedIOException failure) {
-      close(); // The next poll reconnects, because the password may have changed.
+      close(); // Closing makes the next poll read the password again, as it may have changed.
       if (failure instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.NOT_REPLICATING) {
         return Reading.unknown(Reason.NOT_REPLICATING, String.valueOf(failure.getMessage()));

@@ -11,13 +11,11 @@ import org.jspecify.annotations.Nullable;
  * @param connector its name
  * @param state the state of the connector itself, for example {@code RUNNING}
  * @param tasks its tasks
- * @param committed the offset that Connect has stored, up to which the slot may be confirmed; null
- *     if unknown, or if the JDBC driver confirms positions to the slot by itself ({@code
- *     lsn.flush.mode}), in which case the slot may legitimately be ahead
+ * @param committed the offset that Connect has stored; null if unknown. The slot's confirmed LSN should not be ahead of this offset. The value is also null if {@code lsn.flush.mode} lets the JDBC driver confirm positions by itself, because the slot may then legitimately be ahead
  * @param rivals other connectors that name the same slot
  * @param capture the settings that decide what Debezium's {@code PostgresConnector} captures; null
  *     for the connectors of Outbox Connect, and if unknown
- * @param url the worker that answered, without a login; null if unknown
+ * @param url the URL of the worker that answered, without a user name or password; null if unknown
  * @param failure why the connector or a task has failed, in a text that contains no event payload;
  *     null if unknown
  */
@@ -39,7 +37,7 @@ public record ConnectSample(
 
   /**
    * The state that the monitor uses instead of {@link #RUNNING} if the task's worker doesn't
-   * answer. After a worker has left the group, Connect still reports its tasks as running until
+   * answer. This state is needed because, after a worker has left the cluster, Connect still reports its tasks as running until
    * they are given to another worker.
    */
   public static final String UNKNOWN = "UNKNOWN";
@@ -61,7 +59,7 @@ public record ConnectSample(
     this(connector, state, tasks, committed, rivals, capture, null, null);
   }
 
-  /** Creates a sample without capture filters. */
+  /** Creates a sample whose {@code capture} settings are unknown. */
   public ConnectSample(
       String connector,
       String state,

@@ -7,7 +7,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 /**
  * What a database reports about its own outboxes and inboxes.
  *
- * @param installed whether it has the outbox schema, in any version
+ * @param installed whether the database has the full installation, in any version of its SQL schema
  * @param outboxes the number of rows in {@code outbox_status}, or why they were not read
  * @param deadLetters one entry for each consumer that has dead letters
  * @param elsewhere the name of another database on the server that has a slot with "outbox" in its

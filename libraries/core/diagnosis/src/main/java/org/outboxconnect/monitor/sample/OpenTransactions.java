@@ -4,19 +4,18 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open transactions of one kind that have a transaction ID, in all databases of the server. A
- * write transaction in any database pins the WAL of every logical slot.
+ * Summarizes either the running or the prepared transactions that have a transaction ID. All databases of the server are included, because an open write transaction in any database keeps every logical slot from releasing WAL.
  *
- * @param count how many
- * @param oldest the one that began first; null if there is none
+ * @param count the number of these transactions
+ * @param oldest the transaction that began first; null if there is none
  */
 public record OpenTransactions(long count, @Nullable Oldest oldest) {
 
   /**
    * One transaction.
    *
-   * @param age since it began, by the server's clock
-   * @param database where it runs; null for a process without one
+   * @param age the time since the transaction began, by the server's clock
+   * @param database the database in which it runs; null if its process is not connected to a database
    * @param who pid and application of a session, or the name of a prepared transaction
    */
   public record Oldest(Duration age, @Nullable String database, String who) {}

@@ -1,7 +1,7 @@
 package org.outboxconnect.monitor.sample;
 
 /**
- * What the server counts for an outbox's table, partitions included; read without a lock.
+ * PostgreSQL's statistics of an outbox table, including its partitions. They are read without locking the table.
  *
  * @param rows the estimated number of rows
  * @param deadRows estimate of row versions that wait for vacuum

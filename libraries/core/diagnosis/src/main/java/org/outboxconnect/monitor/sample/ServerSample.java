@@ -16,7 +16,7 @@ import org.outboxconnect.internal.standby.StandbyCopy;
  *
  * @param takenAt the time of the poll, by the monitor's clock
  * @param postgres PostgreSQL's version and WAL position; null for any other database
- * @param slots its slots, temporary ones left out
+ * @param slots the server's slots, except temporary slots
  * @param around the server's state apart from its slots
  * @param outboxes the watched outboxes of the database that the monitor is connected to
  * @param connectors connectors by the name of their slot
@@ -31,7 +31,7 @@ public record ServerSample(
     Map<String, ConnectSample> connectors,
     Discovery discovery) {
 
-  /** What only PostgreSQL has: its {@code server_version_num}, such as 180004, and its WAL. */
+  /** The values that only a sample of PostgreSQL has: the {@code server_version_num}, such as 180004, and the WAL position. */
   public record Postgres(int version, ServerPosition position) {}
 
   /** What {@link #version} returns for a database other than PostgreSQL. */
@@ -92,7 +92,7 @@ public record ServerSample(
     return postgres == null ? NOT_POSTGRESQL : postgres.version();
   }
 
-  /** Its WAL position. Requires {@link #isPostgres}. */
+  /** Returns the server's WAL position. Call this method only if {@link #isPostgres} is true. */
   public ServerPosition position() {
     return requireNonNull(postgres, "Only PostgreSQL has a WAL position").position();
   }
@@ -143,8 +143,7 @@ public record ServerSample(
   }
 
   /**
-   * Assesses, from this primary's data, whether the standby of a physical slot has usable copies of
-   * the outboxes' failover slots.
+   * Assesses whether a standby has usable copies of the outboxes' failover slots, which are the logical slots that PostgreSQL copies to standbys. The argument is the physical slot through which that standby replicates. The assessment uses only this sample, which must be from the primary.
    */
   public StandbyCopy copyOn(SlotSample standby) {
     String listed = around.knownSettings().text("synchronized_standby_slots").orElse("");

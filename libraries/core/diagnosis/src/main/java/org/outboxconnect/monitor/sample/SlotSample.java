@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param use whether it is active
  * @param holds the WAL and row versions that it retains
  * @param wal whether that WAL is at risk
- * @param flags failover and two-phase commit
- * @param sender the process that serves its consumer; not applicable if there is none
+ * @param flags its options for failover and two-phase commit
+ * @param sender the walsender that streams the slot to its consumer; a reading without a value ({@code NOT_APPLICABLE}) if the slot is inactive
  */
 public record SlotSample(
     Identity identity, Use use, Holds holds, Wal wal, Flags flags, Reading<WalSender> sender) {
@@ -42,18 +42,16 @@ public record SlotSample(
   /**
    * Whether a slot is active.
    *
-   * @param active whether a process holds it; no proof that anything is consumed
+   * @param active whether a process holds the slot. This does not prove that the process consumes any WAL
    * @param pid that process; null if none
-   * @param inactiveFor how long it has been inactive, as the server reports it; null while held and
-   *     before PostgreSQL 17. A server restart resets it, and for a copy on a standby it is the
-   *     time since it was synced.
+   * @param inactiveFor how long it has been inactive, as the server reports it; null while the slot is active, and before PostgreSQL 17. A server restart resets this time. For a standby's copy of a slot, the value is the time since the copy was last synchronized.
    */
   public record Use(boolean active, @Nullable Integer pid, @Nullable Duration inactiveFor) {}
 
   /**
    * The WAL and row versions that a slot retains.
    *
-   * @param restart first WAL that it needs; null if it never reserved any, or lost it
+   * @param restart the slot's restart_lsn, which is the oldest WAL that the slot needs; null if the slot never reserved WAL, or has lost its WAL
    * @param confirmed the LSN that its consumer has confirmed; null if physical
    * @param xminAge age of the oldest row version kept, in transactions; null if none
    * @param catalogXminAge age of the oldest catalog row version kept; null if none. A lost slot
@@ -75,8 +73,7 @@ public record SlotSample(
       @Nullable Boolean failoverReplayed) {
 
     /**
-     * Creates an instance whose last three components are null. They serve only to show whether a
-     * standby has a copy of a slot.
+     * Creates an instance whose last three components are null. Those components are needed only to check whether a standby has a copy of a failover slot.
      */
     public Holds(
         @Nullable Lsn restart,
@@ -90,7 +87,7 @@ public record SlotSample(
   /**
    * Whether a slot's WAL is at risk of removal.
    *
-   * @param status null if the slot never reserved WAL
+   * @param status the slot's {@code wal_status}; null if the slot never reserved WAL
    * @param safeBytes how much more WAL can be written before the slot is lost; negative once the
    *     next checkpoint can remove WAL that the slot needs; null if {@code max_slot_wal_keep_size}
    *     is not set or the slot is lost. The server reports a number even for a slot that never
@@ -131,8 +128,7 @@ public record SlotSample(
   }
 
   /**
-   * First WAL that the server keeps for it; null if it keeps none. A slot that was invalidated for
-   * idleness still shows a restart_lsn, but retains no WAL.
+   * Returns the oldest LSN that the server retains for this slot; null if the slot retains no WAL. The restart_lsn alone would be misleading, because a slot that was invalidated for idleness still shows a restart_lsn but retains no WAL.
    */
   public @Nullable Lsn keptFrom() {
     return isLost() ? null : holds.restart();

@@ -6,13 +6,13 @@ import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * A table with the columns of the one-table setup, in a database without the outbox schema. The
+ * A table with the columns of the one-table setup, in a database without the full installation. The
  * database does not record which slot relays it.
  *
  * @param database the database that contains it
  * @param schema its schema, without quotes
  * @param table its name, without quotes
- * @param statistics what the server counts for it
+ * @param statistics PostgreSQL's statistics of the table
  * @param publications for each publication of the database, whether it includes this table and
  *     publishes inserts
  * @param ownPublications the names of the publications that list this table and no other
@@ -30,12 +30,12 @@ public record StandaloneTable(
     ownPublications = Set.copyOf(ownPublications);
   }
 
-  /** Whether this is the table of an outbox. */
+  /** Whether this is the table of the given outbox. */
   public boolean isTableOf(OutboxWatch outbox) {
     return outbox.schema().equals(schema) && outbox.table().equals(table);
   }
 
-  /** The table as an outbox that a slot relays through a publication. */
+  /** Describes this table as a one-table outbox whose events are read through the given slot and publication. */
   public OutboxSample relayedBy(String slot, String publication) {
     return new OutboxSample(
         new OutboxWatch(schema, table, OutboxMode.ONE_TABLE, slot, publication),

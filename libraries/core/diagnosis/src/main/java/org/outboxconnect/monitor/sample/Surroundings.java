@@ -9,10 +9,10 @@ import java.util.Map;
  * @param identity which server it is
  * @param settings its settings
  * @param checkpoint its last checkpoint
- * @param writers sessions with a transaction id
+ * @param writers the open transactions that have a transaction ID
  * @param prepared prepared transactions
  * @param statistics decoding statistics by slot
- * @param archiver what the archiver did
+ * @param archiver the WAL archiver's statistics
  * @param walDirectory size of its WAL
  * @param lacksStandbys whether commits wait, because too few synchronous standbys confirm them
  * @param copiesBytes the size of the safety copies in the polled database

@@ -5,14 +5,14 @@ import java.time.Duration;
 /**
  * Rows of an outbox that no relay has published yet.
  *
- * @param count how many; more than {@link #LIMIT} are not counted
+ * @param count the number of rows. Counting stops at {@link #LIMIT}
  * @param oldest age of the oldest; zero if there are none
  * @param estimated whether the count is an estimate taken from the view {@code outbox_status}; the
  *     limit does not apply to such an estimate
  */
 public record WaitingRows(long count, Duration oldest, boolean estimated) {
 
-  /** Counting stops here, so that the monitor stays cheap when the backlog is large. */
+  /** The maximum number of rows that the monitor counts. Counting stops at this number, so that the monitor stays cheap when the backlog is large. */
   public static final int LIMIT = 10_001;
 
   /** No row waits. */

@@ -9,9 +9,9 @@ import org.outboxconnect.monitor.sample.Reading;
  *
  * @param cluster name of the Connect cluster in the configuration
  * @param connector its name
- * @param server name of the server of its slot
+ * @param server the configured name of the database server that the connector reads
  * @param slot its slot; null for a polling connector
- * @param sample what was found, or why nothing was
+ * @param sample the connector's state in Kafka Connect, or the reason why it could not be read
  * @param restarts restarts of its tasks that the monitor asked for
  * @param absentAt the URL of a worker that does not list this connector; null unless the connector
  *     is known to be absent
@@ -26,8 +26,7 @@ public record ConnectorStatus(
     @Nullable String absentAt) {
 
   /**
-   * The placeholder for the connector's name in a status that reports a problem with finding the
-   * connectors of a cluster.
+   * The placeholder for a connector name that is not known. If the monitor has a problem with finding the connectors of a cluster, it reports that problem in a status with this name.
    */
   public static final String UNIDENTIFIED = "(unidentified)";
 

@@ -27,9 +27,7 @@ public record Finding(
   }
 
   /**
-   * The finding's name in output. For a slot it is the verdict's label, except in an alert about
-   * how close the slot is to a limit (its headroom). For such an alert, and for subjects other than
-   * a slot, it is the kind's label.
+   * The finding's name in output. A finding about a slot normally has the label of its verdict, such as {@code slot_missing}. Two groups of findings have the label of their {@link #kind} instead: those that are not about a slot, and those about how close a slot is to its WAL limit (its headroom).
    */
   public String name() {
     return slot == null || kind().isAboutHeadroom() ? kind().label() : kind().verdict().label();
@@ -40,7 +38,7 @@ public record Finding(
     return diagnosis.severity();
   }
 
-  /** The impact, then the likely cause. */
+  /** Returns a text that describes the problem's impact, followed by its likely cause. */
   public String cause() {
     return diagnosis.cause();
   }

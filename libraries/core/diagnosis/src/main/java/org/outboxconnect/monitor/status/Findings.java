@@ -15,7 +15,7 @@ import org.outboxconnect.monitor.verdict.FindingKind;
 import org.outboxconnect.monitor.verdict.ServerRules;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** Collects the findings of a status. */
+/** Collects the findings about all outboxes, slots, connectors and servers in a {@link MonitorStatus}. */
 final class Findings {
 
   private final MonitorStatus status;

@@ -27,14 +27,12 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
  * and fails over to the next worker if that worker is unreachable or reports a server error. Not
  * thread-safe.
  *
- * <p>Redirects are not followed: workers forward requests among themselves, and a response must not
- * be able to send the password elsewhere.
+ * <p>The client does not follow redirects, so that a response cannot make it send the password to another host. It does not need redirects, because workers forward requests among themselves.
  */
 public final class RestClient {
 
   /**
-   * The maximum size of a response to a poll. It is enough for a listing of several hundred
-   * connectors, and keeps a larger one from exhausting the monitor's heap.
+   * The maximum size of a response to the monitor's periodic requests (its polls). The limit allows a listing of several hundred connectors, and keeps a larger response from exhausting the monitor's heap.
    */
   private static final long MAX_POLL_BYTES = 4L << 20;
 
@@ -80,8 +78,7 @@ public final class RestClient {
   }
 
   /**
-   * Sends one request to one worker, and returns its response whatever the status. It does not fail
-   * over, because a request that changes something may have been carried out.
+   * Sends one request to one worker, and returns its response whatever the status. After a failure, this method does not try another worker, because the first worker may already have carried out a request that changes something.
    *
    * @param json the request's body; null for none
    */
@@ -106,7 +103,7 @@ public final class RestClient {
       URI health = URI.create("%s://%s/health".formatted(workers.get(0).getScheme(), worker));
       return ask(HttpRequest.newBuilder(health).build(), time).isAlive();
     } catch (IllegalArgumentException noAddress) {
-      return false; // not a valid host name, for example with an underscore
+      return false; // The host name is invalid, for example because it has an underscore.
     }
   }
 
@@ -133,8 +130,7 @@ public final class RestClient {
   }
 
   /**
-   * The URL of the worker that answered last. It contains no login, because the configuration does
-   * not allow a login in a worker's URL.
+   * The URL of the worker that answered last. It contains no user name or password, because the configuration does not allow them in a worker's URL.
    */
   public String url() {
     return workers.get(preferred).toString().replaceFirst("/+$", "");
@@ -144,7 +140,7 @@ public final class RestClient {
     return URI.create(url() + path);
   }
 
-  /** The result of one request. A worker that rejects the request is alive too. */
+  /** The result of one request. {@code isAlive} is true if the worker answered with a status below 500, even if it rejected the request. */
   private record Response(boolean isAlive, Reading<byte[]> body) {}
 
   private Response ask(HttpRequest request, TimeLeft time) {
