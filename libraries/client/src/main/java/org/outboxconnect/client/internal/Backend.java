@@ -19,8 +19,7 @@ import org.outboxconnect.sql.internal.SqlDatabase;
 public sealed interface Backend permits PostgresBackend, StandardBackend {
 
   /**
-   * Returns the backend of a connection, without sending anything. This is where the client decides
-   * which kind of database it has.
+   * Returns the backend for a connection, without sending anything to the server. This method is the place where the client library decides which kind of database it is connected to.
    */
   static Backend of(Connection connection) throws SQLException {
     return Sql.of(connection)
@@ -28,7 +27,7 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
         .orElseGet(() -> new PostgresBackend(connection));
   }
 
-  /** Statements that commit separately. */
+  /** The statements that {@link #inAutoCommit} runs. Each statement commits separately. */
   @FunctionalInterface
   interface Work<T> {
     /** Runs the statements. */
@@ -57,14 +56,12 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   boolean abortsTransactions();
 
   /**
-   * Returns a mark that detects whether the database has since ended the transaction and begun
-   * another.
+   * Marks the current transaction. With the returned mark, the caller can later check that the same transaction is still open. After a deadlock, many databases roll back and let the next statement begin a new transaction.
    */
   SqlDialect.TransactionMark markTransaction() throws SQLException;
 
   /**
-   * Makes the commit of the current transaction wait until it is flushed to disk. A Kafka offset is
-   * committed afterwards, so the transaction must not be lost in a crash.
+   * Makes the commit of the current transaction wait until it is flushed to disk. The consumer commits its Kafka offset afterwards, so Kafka would not redeliver the records if a database crash lost the transaction.
    */
   void requireDurableCommit() throws SQLException;
 
@@ -77,20 +74,19 @@ public sealed interface Backend permits PostgresBackend, StandardBackend {
   /** Deletes the inbox row of a message. */
   void forget(InboxSchema schema, String consumer, UUID message) throws SQLException;
 
-  /** The time that is this long ago by the database's clock. */
+  /** Returns the database's current time minus the given duration. */
   OffsetDateTime ago(InboxSchema schema, Duration time) throws SQLException;
 
   /** The consumers that have inbox rows. */
   List<String> consumers(InboxSchema schema) throws SQLException;
 
   /**
-   * Deletes up to {@code limit} inbox rows that were received before {@code until}. A backend may
-   * start its scan at {@code after}, up to which earlier batches have deleted.
+   * Deletes up to {@code limit} inbox rows that were received before {@code until}. Earlier calls have already deleted the rows up to the time {@code after}, so an implementation may start its scan there.
    */
   Pruned prune(InboxSchema schema, OffsetDateTime until, OffsetDateTime after, int limit)
       throws SQLException;
 
-  /** How many messages one call deleted, and where the next call continues. */
+  /** The result of one call of {@link #prune}: the number of deleted rows, and the time to pass as {@code after} to the next call. */
   record Pruned(int deleted, OffsetDateTime reached) {}
 
   /** Marks the delivered rows of an outbox as published, unless its relay marks them itself. */

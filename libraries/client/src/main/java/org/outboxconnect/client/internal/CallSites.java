@@ -4,7 +4,7 @@ import java.lang.StackWalker.StackFrame;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Finds the application's code in the current stack, for messages. */
+/** Finds the application's code in the current call stack, so that an error or log message can say where a call came from. */
 public final class CallSites {
 
   private static final Pattern FRAMEWORK =
@@ -14,7 +14,7 @@ public final class CallSites {
 
   private CallSites() {}
 
-  /** The innermost frame of the application. */
+  /** Returns the innermost stack frame that belongs to the application, as text. */
   public static Optional<String> current() {
     return StackWalker.getInstance()
         .walk(frames -> frames.filter(CallSites::isApplication).findFirst())

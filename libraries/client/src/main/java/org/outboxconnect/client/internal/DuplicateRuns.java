@@ -10,18 +10,18 @@ import java.lang.System.Logger.Level;
 public final class DuplicateRuns {
   private static final Logger LOG = System.getLogger(DuplicateRuns.class.getName());
 
-  /** The length of a run that is logged: twice Kafka's default for max.poll.records. */
+  /** The number of consecutive duplicates at which the warning is logged. It is twice Kafka's default for max.poll.records. */
   private static final int LONG_RUN = 1000;
 
   private final String consumer;
   private long length;
 
-  /** Creates the counter for the consumer with this name in the inbox. */
+  /** Creates the counter for one consumer, given the name that the consumer has in the inbox. */
   public DuplicateRuns(String consumer) {
     this.consumer = consumer;
   }
 
-  /** Notes the outcomes of a committed transaction. */
+  /** Records how many records a committed transaction has applied, and how many it has skipped as duplicates. An applied record ends the current run of duplicates. */
   public synchronized void note(int applied, int duplicates) {
     if (length < LONG_RUN && length + duplicates >= LONG_RUN) {
       LOG.log(

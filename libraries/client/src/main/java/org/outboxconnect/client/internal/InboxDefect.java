@@ -2,7 +2,7 @@ package org.outboxconnect.client.internal;
 
 import org.outboxconnect.contract.internal.Hinted;
 
-/** A definition of table {@code inbox} under which it cannot detect duplicates correctly. */
+/** A fault in the definition of table {@code inbox} that keeps the table from detecting duplicates correctly. */
 public enum InboxDefect {
   /** The table named {@code inbox} is an unrelated table of the application. */
   OTHER_TABLE(
@@ -23,16 +23,14 @@ public enum InboxDefect {
           + " does not cover both consumer and message_id, so first deliveries could be skipped",
       "drop it and keep the primary key (consumer, message_id); \\d inbox in psql lists the indexes"),
 
-  /** Rows do not survive a crash. */
+  /** The table or one of its partitions is unlogged or temporary, so a crash empties it. */
   NOT_LOGGED(
       "or one of its partitions is UNLOGGED or temporary, so a crash would empty it and duplicates"
           + " would be applied",
       "run ALTER TABLE … SET LOGGED, or drop the temporary table");
 
   /**
-   * Returns the name of the table's defect, or NULL. It locks no partition. A unique index is
-   * accepted if it covers only columns that the application has added, such as a surrogate key.
-   * {@code OFFSET 0} keeps each lookup an index scan.
+   * A query that returns the name of the table's defect, or NULL if there is no defect. The query locks none of the table's partitions. It accepts an additional unique index if that index covers only columns that the application has added, such as a surrogate key. {@code OFFSET 0} keeps the planner from merging the subquery into the outer query, so that each lookup in the catalog remains an index scan.
    */
   static final String QUERY =
       """

@@ -13,7 +13,7 @@ import org.outboxconnect.sql.internal.Table;
 /** The schema of the inbox's tables and functions. Thread-safe. */
 public final class InboxSchema {
 
-  /** Leaves the names to the connection's search path. */
+  /** The instance that does not qualify names, so that the connection's search path resolves them. */
   public static final InboxSchema SEARCH_PATH = new InboxSchema("");
 
   /**
@@ -44,7 +44,7 @@ public final class InboxSchema {
     return new InboxSchema('"' + name + "\".");
   }
 
-  /** Prepares one of the client's constant statements, with the inbox's objects qualified. */
+  /** Prepares a statement, after prefixing the names of the inbox's tables and functions with this schema. The SQL must be one of this library's constant statements. */
   public PreparedStatement prepare(Connection connection, String sql) throws SQLException {
     return connection.prepareStatement(qualify(sql));
   }
@@ -61,7 +61,7 @@ public final class InboxSchema {
                     .replace("inbox_record(", "inbox_record_local("));
   }
 
-  /** Table {@code inbox} on a database other than PostgreSQL. */
+  /** Returns the table {@code inbox} of this schema, for a database other than PostgreSQL. */
   public Table table() {
     return Table.inbox(prefix.isEmpty() ? null : prefix.substring(1, prefix.length() - 2));
   }

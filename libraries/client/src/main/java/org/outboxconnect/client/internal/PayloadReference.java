@@ -13,21 +13,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON that is published in place of a payload that is kept in a payload store, such as S3. It
- * is an array of a string and an object, so that a consumer cannot mistake it for the event: even a
+ * The JSON that is published in place of a payload that is kept in a payload store, such as S3. The JSON is an array that contains a string and an object, so that a consumer cannot mistake it for the event: even a
  * lenient JSON mapper cannot bind such an array to an event's class.
  *
- * @param size in bytes
- * @param sha256 in lower-case hexadecimal
+ * @param size the size of the stored payload in bytes
+ * @param sha256 the SHA-256 digest of the stored payload, in lower-case hexadecimal
  * @param contentType the event's original header {@code content-type}, if it had that header
  */
 public record PayloadReference(
     String location, long size, String sha256, @Nullable String contentType) {
 
-  /** Header {@code content-type} of a reference. */
+  /** The value of the header {@code content-type} on a record that carries a reference. */
   public static final String CONTENT_TYPE = "application/vnd.outbox-connect.reference+json";
 
-  /** The default limit of a stored payload, for writers and consumers. */
+  /** The default maximum size of a stored payload. Writers and consumers share this default. */
   public static final int DEFAULT_MAX_BYTES = 64 << 20;
 
   private static final String TAG = "outbox.payload.reference";

@@ -11,8 +11,7 @@ import org.outboxconnect.client.MessageIds;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
- * The identities of Kafka records within their topic. Inboxes store them, so they must never
- * change. An identity is a UUID that begins with a timestamp if one is available, because a
+ * Derives the identity of a Kafka record, which is the UUID by which an inbox recognizes the record within its topic. Inboxes store these identities, so the way in which they are derived must never change. An identity begins with a timestamp if a timestamp is available, because a
  * partitioned inbox table is partitioned by that timestamp.
  */
 public final class RecordIds {
@@ -21,15 +20,13 @@ public final class RecordIds {
 
   private RecordIds() {}
 
-  /** The header {@code eventId}; null unless it is a UUID. */
+  /** Returns the value of the header {@code eventId}, or null if the header is missing or not a UUID. */
   public static @Nullable UUID eventId(Headers headers) {
     return uuid(headers.lastHeader(HeaderNames.EVENT_ID));
   }
 
   /**
-   * Parses the header's value as a UUID; null if it is not one. A value whose groups have other
-   * lengths, such as {@code 20270104-093000-0001-0002-0000000042}, is identified by its whole text,
-   * because parsing would drop the digits that do not fit.
+   * Parses the header's value as a UUID, and returns null if the value is not a UUID. A UUID has groups of 8, 4, 4, 4 and 12 digits. Java also parses a value whose groups have other lengths, such as {@code 20270104-093000-0001-0002-0000000042}, but drops the digits that do not fit. For such a value, this method instead returns a UUID that is derived from the whole text.
    */
   public static @Nullable UUID uuid(@Nullable Header header) {
     UUID parsed = parse(header);
@@ -70,8 +67,7 @@ public final class RecordIds {
   }
 
   /**
-   * Derives the identity from the header {@code eventId}, which can be any text. Null if that is
-   * missing or empty.
+   * Derives the identity from the header {@code eventId}, which can be any text. Returns null if that header is missing or empty.
    */
   public static @Nullable UUID ofEvent(String topic, Headers headers) {
     Header header = headers.lastHeader(HeaderNames.EVENT_ID);
@@ -84,7 +80,7 @@ public final class RecordIds {
     return inTopic(topic, eventId);
   }
 
-  /** Like {@link #ofEvent}, for the {@link #truncatedUuid} of the header. */
+  /** Derives the identity as {@link #ofEvent} does, but from the {@link #truncatedUuid} of the header {@code eventId}. Returns null if the header has no truncated UUID. */
   public static @Nullable UUID ofTruncatedEvent(String topic, Headers headers) {
     UUID truncated = truncatedUuid(headers.lastHeader(HeaderNames.EVENT_ID));
     return truncated == null ? null : inTopic(topic, truncated);
@@ -97,7 +93,7 @@ public final class RecordIds {
   }
 
   /**
-   * Derives the identity of a record without an event ID from its position. The timestamp is
+   * Derives the identity from the record's topic, partition and offset, for a record that has no event ID. The timestamp is
    * included, so that the identity differs when a recreated topic reuses the offset.
    */
   public static UUID ofPosition(String topic, int partition, long offset, long timestamp) {

@@ -12,7 +12,7 @@ public final class Redacted extends Exception {
 
   private static final long serialVersionUID = 1L;
 
-  /** Keeps the stack frames, and replaces each message with the function's result. */
+  /** Copies the exception and its causes. Each copy keeps the original's stack frames, and gets its message from {@code describe}. */
   public Redacted(Throwable original, Function<Throwable, String> describe) {
     this(Causes.of(original).toList(), describe);
   }

@@ -1,6 +1,6 @@
 package org.outboxconnect.client.internal;
 
-/** Hints for failures that a test causes when it resets the schema that has our tables. */
+/** Hints for error messages. They apply if an application's test has dropped or truncated all tables of a schema, including the tables of Outbox Connect. */
 public final class TestResets {
 
   private static final String OWN_SCHEMA =

@@ -31,14 +31,13 @@ public final class Text {
     return Optional.empty();
   }
 
-  /** Length in UTF-8 of text without unpaired surrogates. */
+  /** Returns the text's length in UTF-8 bytes. The text must not contain unpaired surrogates. */
   public static int utf8Length(CharSequence text) {
     return Math.toIntExact(Utf8.length(text));
   }
 
   /**
-   * The text for a message: valid UTF-16 on one line, without invisible characters or bidirectional
-   * overrides; at most {@code max} characters of it.
+   * Makes a text safe to quote in an error or log message. The result shows at most {@code max} characters of the text. It is valid UTF-16 on one line, and invisible characters and bidirectional overrides are replaced by escapes.
    */
   public static String printable(String text, int max) {
     StringBuilder shown = new StringBuilder();
@@ -59,7 +58,7 @@ public final class Text {
   }
 
   private static boolean isVisible(int point) {
-    // Only the ASCII space is allowed: other spaces look like it, or are invisible.
+    // Among the space characters, only the ASCII space counts as visible. The other spaces either look like the ASCII space, or cannot be seen at all.
     return TerminalText.prints(point)
         && INVISIBLE.indexOf(point) < 0
         && (point == ' ' || Character.getType(point) != Character.SPACE_SEPARATOR);

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.sql.DataSource;
 
-/** Transactions that this module begins and ends itself. */
+/** Runs the transactions that this library, rather than the application, begins and ends. */
 public final class Transactions {
 
   private static final int TRIES = 10;
@@ -15,8 +15,7 @@ public final class Transactions {
   private Transactions() {}
 
   /**
-   * Runs the body and commits, and retries after a deadlock or serialization failure. Throws the
-   * last attempt's exception.
+   * Runs the body and commits, and retries after a deadlock or serialization failure. If no attempt succeeds, this method throws the exception of the last attempt.
    */
   public static <T, X extends Exception> T repeated(DataSource dataSource, Body<T, X> body)
       throws SQLException, X {
@@ -47,7 +46,7 @@ public final class Transactions {
     return ThreadLocalRandom.current().nextLong(longest);
   }
 
-  /** Runs the body and commits, or rolls back and throws what it threw. */
+  /** Runs the body in one transaction, and commits. If that fails, this method rolls back and rethrows the exception. */
   public static <T, X extends Exception> T once(DataSource dataSource, Body<T, X> body)
       throws SQLException, X {
     try (Connection connection = dataSource.getConnection()) {
@@ -74,21 +73,21 @@ public final class Transactions {
     }
   }
 
-  /** Restores auto-commit, which not all pools do. */
+  /** Restores the connection's auto-commit mode before the connection returns to its pool, because not every pool does so itself. */
   private static void giveBack(Connection connection, boolean autoCommit) {
     try {
       if (autoCommit) {
         connection.setAutoCommit(true);
       }
     } catch (SQLException brokenOrClosed) {
-      // Harmless: the transaction is already committed or rolled back.
+      // Ignore the failure, because the transaction is already committed or rolled back.
     }
   }
 
-  /** What runs in the transaction; may run several times. */
+  /** The code that runs in the transaction. It runs again each time the transaction is retried. */
   @FunctionalInterface
   public interface Body<T, X extends Exception> {
-    /** Writes on the connection. */
+    /** Runs the transaction's statements on the connection. */
     T run(Connection connection) throws SQLException, X;
   }
 }

@@ -1,8 +1,7 @@
 package org.outboxconnect.client.internal.event;
 
 /**
- * The reason why an event is rejected. It is thrown by checks that see only one event, and so do
- * not know its index in the list of events that is being written.
+ * The reason why an event is rejected. This exception does not say which event is at fault. The checks that throw it see only one event, and do not know that event's index in the list that is being written.
  */
 public final class EventFault extends Exception {
 

@@ -21,7 +21,7 @@ public sealed interface EventPayload {
   /** The payload as it was given, null for a tombstone. The caller must not change it. */
   byte @Nullable [] bytes();
 
-  /** Completes a payload when its event is built. */
+  /** Creates a payload at the moment its event is built, when the event's topic and headers are known. */
   @FunctionalInterface
   interface Source {
     /** Creates the payload for this topic, and may change the headers. */
@@ -29,7 +29,7 @@ public sealed interface EventPayload {
   }
 
   /**
-   * JSON text.
+   * A payload that is JSON text.
    *
    * @param type the class of the object that was serialized; null if the caller gave the text
    */
@@ -58,9 +58,9 @@ public sealed interface EventPayload {
   }
 
   /**
-   * Exact bytes.
+   * A binary payload, whose bytes are published unchanged.
    *
-   * @param topic the topic that a serializer was given; null if there was no serializer
+   * @param topic the topic name that was passed to the serializer that produced the bytes; null if the caller gave the bytes directly
    */
   @SuppressWarnings(
       "ArrayRecordComponent") // An array component is safe here, because instances are never
@@ -77,7 +77,7 @@ public sealed interface EventPayload {
     }
   }
 
-  /** No payload. The record gets the value null. */
+  /** The absence of a payload. The event is published as a Kafka record whose value is null. */
   record Tombstone() implements EventPayload {
     @Override
     public PayloadFormat format() {

@@ -8,15 +8,14 @@ import java.util.function.LongUnaryOperator;
 
 /**
  * Generates UUIDs of version 7 (RFC 9562): 48 bits of Unix milliseconds, a counter of 12 bits and
- * 62 random bits. Each is greater than all that the same instance generated before, on any thread.
- * If the clock stands still or steps back, the counter continues and carries into the milliseconds.
+ * 62 random bits. Each UUID is greater than every UUID that the same instance has generated before, on any thread. If the clock stands still or steps back, the counter keeps increasing. When the counter overflows, it increments the milliseconds.
  */
 public final class Uuid7 {
 
   private static final int COUNTER_BITS = 12;
   private static final long COUNTER_MASK = (1L << COUNTER_BITS) - 1;
   // In each new millisecond, the counter starts at a random value whose top bit is zero. So at
-  // least 2048 IDs fit before the counter carries into the milliseconds.
+  // least 2048 IDs fit before the counter overflows.
   private static final long FRESH_COUNTER_MASK = COUNTER_MASK >> 1;
   private static final long RANDOM_MASK = (1L << 62) - 1;
   private static final long VERSION = 7L << COUNTER_BITS;
@@ -28,7 +27,8 @@ public final class Uuid7 {
 
   private final LongSupplier clockMillis;
   private final LongSupplier random;
-  private final AtomicLong last = new AtomicLong(); // milliseconds and counter, as one number
+  // The milliseconds and the counter of the last generated ID, combined in one number.
+  private final AtomicLong last = new AtomicLong();
 
   /** Creates a generator with its own clock and random numbers. */
   public Uuid7(LongSupplier clockMillis, LongSupplier random) {

@@ -1,23 +1,21 @@
 package org.outboxconnect.client.internal.jdbc;
 
 /**
- * The SQL of the one-table setup, which has no functions to check a write.
+ * The SQL statements that write events in the one-table setup. That setup installs no SQL functions, so the statements themselves must check each write.
  *
  * <p>Plain SQL cannot raise an error, and a {@code DO} block takes no parameters. A statement
- * therefore refuses a write by casting a message to {@code boolean}. That aborts the transaction,
- * and the server's error quotes the message, which is all that a caller of {@code
- * OutboxWriter.commands} sees.
+ * therefore refuses a write by casting a message to {@code boolean}. The cast fails and aborts the transaction, and the server's error quotes the message. An application that gets the statements from {@code OutboxWriter.commands} and runs them itself sees only that error.
  */
 public final class OneTableSql {
 
   /** The SQLSTATE of a failed cast. */
   public static final String REFUSED = "22P02";
 
-  /** The text with which a statement refuses a full installation's table. */
+  /** The error message for an attempt to write into the table of a full installation. */
   public static final String FULL_INSTALLATION =
       "this table belongs to a full installation of Outbox Connect, so remove oneTable() from the writer";
 
-  /** The text with which a statement fails if it has not written exactly its rows. */
+  /** The error message for a statement that has not changed exactly one row for each event. */
   public static final String ROWS_DIFFER =
       "a trigger, rule or policy of the outbox table has skipped, changed or kept a row";
 
@@ -30,9 +28,7 @@ public final class OneTableSql {
   private static final String ONE_ROW = "?::uuid, ?::text, ?::text, ?::text, ?::jsonb, ?::jsonb";
 
   /**
-   * Expands six array parameters into rows. Each is first cast to text[], because the Vert.x
-   * PostgreSQL client, with which a caller may run these statements, accepts strings only for a
-   * parameter of that type.
+   * Expands six array parameters into rows. Each parameter is first cast to text[], because a caller may run these statements with the Vert.x PostgreSQL client. That client accepts an array of strings only for a parameter of type text[].
    */
   private static final String MANY_ROWS =
       "pg_catalog.unnest(?::text[]::uuid[]), pg_catalog.unnest(?::text[]), pg_catalog.unnest(?::text[]),"
@@ -45,11 +41,7 @@ public final class OneTableSql {
    * taken over (adopted) is accepted, because adoption adds no column.
    *
    * <p>The catalog is read only if the table has a column {@code position}, as a full
-   * installation's table does. The lateral subquery tests that by name resolution. If the table has
-   * the column, the name refers to that column of a NULL row. If not, it refers to the constant 0
-   * of the outer query, and the planner removes the whole condition. The alternative would be for
-   * the writer to check once and remember the result, but that would miss a later change of the
-   * table or the search path. PostgreSQL plans the statement again after such a change.
+   * installation's table does. The lateral subquery detects the column by selecting the name {@code position} from a NULL row of the table's type. If the table has the column, the result is NULL. If the table lacks the column, the name refers to the constant 0 of the outer query instead, and the planner removes the whole condition. The writer could check the table once and remember the result, but would then miss a later change of the table or the search path. A check inside the statement notices such a change, because PostgreSQL then plans the statement again.
    */
   private static final String UNLESS_FULL_INSTALLATION =
       """
@@ -65,7 +57,7 @@ public final class OneTableSql {
         ELSE true END""";
 
   /**
-   * Runs a statement, and fails unless it has changed one row for each ID in the last parameter.
+   * A template that wraps an INSERT or DELETE. The resulting statement fails unless it has changed one row for each ID in its last parameter.
    */
   private static final String COUNTED =
       """
@@ -76,16 +68,15 @@ public final class OneTableSql {
   /**
    * The two statements of a write.
    *
-   * @param insert takes the six columns
-   * @param delete takes the column {@code id}
+   * @param insert inserts the events. Its parameters are the values of the columns id, aggregate_type, aggregate_id, event_type, payload and headers
+   * @param delete deletes the inserted rows. Its parameter is the value of the column {@code id}
    */
   public record Statements(String insert, String delete) {}
 
   private OneTableSql() {}
 
   /**
-   * The statements for one event, with a string for each parameter. They are the cheapest for the
-   * server.
+   * Returns the statements for one event, with a string for each parameter. They cost the server less than the statements of {@link #forLists}.
    */
   public static Statements forOneEvent(TableName table) {
     return new Statements(

@@ -23,7 +23,7 @@ public record ServerError(
   private static final Pattern ROW = Pattern.compile("^[^(]*\\((" + UUID + "), ");
   private static final Pattern KEY = Pattern.compile("\\(id[^)]*\\)=\\((" + UUID + ")[,)]");
 
-  /** The id of the row that was refused, if the server gave the row. */
+  /** The ID of the row that the server refused, if the error's detail quotes that row. */
   public Optional<String> refusedId() {
     return find(ROW);
   }
@@ -39,8 +39,7 @@ public record ServerError(
   }
 
   /**
-   * Whether row-level security caused the error. This tests the routine's name, because the server
-   * translates its messages, but not those names.
+   * Whether row-level security caused the error. This method tests the name of the PostgreSQL source routine that reported the error. Testing the message would be unreliable, because the server translates its messages. It does not translate routine names.
    */
   public boolean isFromPolicy() {
     return "ExecWithCheckOptions".equals(routine) || "check_enable_rls".equals(routine);

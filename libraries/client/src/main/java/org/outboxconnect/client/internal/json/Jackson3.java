@@ -15,7 +15,7 @@ import tools.jackson.databind.module.SimpleModule;
 /** Serializes payloads with Jackson 3. Loading this class needs jackson-databind 3. */
 public final class Jackson3 {
 
-  /** Behaves like {@link Jackson2#DEFAULT}. */
+  /** The default serializer. It is configured to behave like {@link Jackson2#DEFAULT}. */
   public static final PayloadSerializer DEFAULT = with(mapper());
 
   private Jackson3() {}

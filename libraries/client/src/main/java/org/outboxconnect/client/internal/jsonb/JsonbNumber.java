@@ -9,11 +9,10 @@ final class JsonbNumber {
   /** Returned for a number that PostgreSQL refuses with "value overflows numeric format". */
   static final int OVERFLOW = -1;
 
-  // Limits of numeric: digits before and after the decimal point.
+  // The most digits that PostgreSQL's type numeric allows before and after the decimal point.
   private static final int MAX_INTEGER_DIGITS = 131_072;
   private static final int MAX_FRACTION_DIGITS = 16_383;
-  // PostgreSQL refuses a larger exponent, even for zero. Newer versions accept one that is larger
-  // by 1.
+  // The largest exponent that PostgreSQL accepts, even if the number is zero. In newer versions of PostgreSQL, the limit is higher by 1.
   private static final long MAX_EXPONENT = Integer.MAX_VALUE / 2 - 1;
 
   private JsonbNumber() {}

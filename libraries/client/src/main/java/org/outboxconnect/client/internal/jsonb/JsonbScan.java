@@ -1,7 +1,7 @@
 package org.outboxconnect.client.internal.jsonb;
 
 /**
- * The fast path for validating a well-formed payload: one pass over the text, with no allocation.
+ * Validates a JSON payload, and computes its size in PostgreSQL's jsonb text output. This class is the fast path for ordinary payloads: it reads the text once, and allocates no memory while reading.
  * Anything unusual is left to {@link JsonbText}, which reports the error or accepts the text. That
  * class is also the reference implementation: a test compares the two.
  *
@@ -25,7 +25,8 @@ final class JsonbScan {
   // A stack with one bit for each open container: 1 for an object, 0 for an array. The lowest
   // bit belongs to the innermost container.
   private long objects;
-  private boolean empty; // nothing has been read yet in the innermost container
+  // Whether nothing has been read yet in the innermost container.
+  private boolean empty;
 
   private JsonbScan(String json) {
     this.json = json;
@@ -120,7 +121,7 @@ final class JsonbScan {
   }
 
   /**
-   * Reads a number. It accepts only one without an exponent, which jsonb keeps as it is written.
+   * Reads a number, and returns false if it has an exponent. Only a number without an exponent is printed by jsonb as it was written.
    */
   private boolean number() {
     int start = at;
@@ -187,8 +188,7 @@ final class JsonbScan {
   }
 
   /**
-   * Reads the escape after a backslash, and returns its bytes in jsonb text output. Returns 0 if it
-   * is invalid or cannot be stored.
+   * Reads the escape sequence after a backslash, and returns the number of bytes that its character takes in jsonb text output. Returns 0 if the sequence is invalid, or if jsonb cannot store the character.
    */
   private int escape() {
     return switch (charAt(at++)) {

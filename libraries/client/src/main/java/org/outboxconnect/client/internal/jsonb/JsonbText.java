@@ -29,7 +29,7 @@ public final class JsonbText {
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-          // Do not cache member names: they may be data, so the cache would grow and never shrink.
+          // Do not cache member names. A payload may use data, such as IDs, as names, so the cache would grow and never shrink.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
           // Lift Jackson's length limits. The text is in memory already, and the writer limits its
@@ -52,10 +52,9 @@ public final class JsonbText {
   }
 
   /**
-   * Returns the UTF-8 size of this JSON's jsonb text output. The result is never too small. It is
-   * too large only for duplicate members, of which jsonb keeps the last, and for negative zeros.
+   * Returns the UTF-8 size of this JSON's jsonb text output. The result is never too small. It is too large in only two cases: if an object repeats a member name, because jsonb keeps only the last such member, and if a number is a negative zero, because jsonb drops the sign.
    *
-   * @throws EventFault if it isn't one JSON value, or one that jsonb can't hold
+   * @throws EventFault if the text is not exactly one JSON value, or if jsonb cannot hold that value
    */
   public static long renderedBytes(String json) throws EventFault {
     long quick = JsonbScan.renderedBytes(json);
@@ -109,7 +108,8 @@ public final class JsonbText {
       case FIELD_NAME -> renderedBytes += string(parser.currentName()) + ": ".length();
       case VALUE_STRING -> renderedBytes += string(parser.getText());
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> renderedBytes += number(parser.getText());
-      default -> renderedBytes += token.asString().length(); // braces, true, false, null
+      // The remaining tokens are braces, brackets, true, false and null, which jsonb prints unchanged.
+      default -> renderedBytes += token.asString().length();
     }
   }
 
@@ -162,8 +162,7 @@ public final class JsonbText {
   }
 
   /**
-   * Refuses an unpaired surrogate in the raw text. If only one half of a surrogate pair is escaped,
-   * Jackson sees a valid pair, but the raw half cannot be encoded as UTF-8.
+   * Refuses an unpaired surrogate in the raw text. A text can contain one code unit of a surrogate pair as a JSON escape, and the other as a plain character. Jackson then sees a valid pair, but the plain code unit cannot be encoded as UTF-8.
    */
   private static void refuseRawHalves(String json) throws EventFault {
     Optional<String> unstorable = Text.unstorable(json);
@@ -174,8 +173,7 @@ public final class JsonbText {
     }
   }
 
-  // Translates a parser error. Jackson's own message may quote the text, so it is neither repeated
-  // nor kept as a cause.
+  // Converts a parser error to an EventFault. Jackson's message may quote the payload, so the fault neither repeats that message nor keeps Jackson's exception as its cause.
   private EventFault notJson(JsonProcessingException e) {
     if (e instanceof StreamConstraintsException) {
       return new EventFault(

@@ -9,14 +9,13 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
- * Does for {@code OutboxProducer} what OpenTelemetry's Java agent does for Kafka's own producer: it
- * runs a send in a PRODUCER span, whose context it adds to the record before any interceptor.
+ * Traces a send of {@code OutboxProducer} in the way that OpenTelemetry's Java agent traces a send of Kafka's own producer. The send runs in a PRODUCER span. The span's context is added to the record's headers before any interceptor sees the record.
  */
 public final class AgentSend {
 
   private AgentSend() {}
 
-  /** Sends the record in a span, or unchanged if the agent would add no headers. */
+  /** Sends the record in a span. If no agent is running, or the agent does not add trace headers to Kafka records, the record is sent unchanged and without a span. */
   public static <K, V, T> T run(
       ProducerRecord<K, V> record, Function<ProducerRecord<K, V>, T> send) {
     JavaAgent agent = JavaAgent.running().filter(JavaAgent::propagatesThroughKafka).orElse(null);
@@ -31,8 +30,7 @@ public final class AgentSend {
   }
 
   /**
-   * Returns a copy of the record with these headers set. It copies because the headers of a record
-   * that was sent before are read-only.
+   * Returns a copy of the record with these headers set. A copy is needed because Kafka makes a record's headers read-only once the record has been sent, and an application may send the same record again.
    */
   private static <K, V> ProducerRecord<K, V> withHeaders(
       ProducerRecord<K, V> given, Map<String, String> headers) {

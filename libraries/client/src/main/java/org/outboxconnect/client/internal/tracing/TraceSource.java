@@ -34,7 +34,7 @@ public final class TraceSource {
 
   /**
    * Returns a source that supplies the context of OpenTelemetry's current span. It first asks the
-   * OpenTelemetry API on the application's class path. If that has no current span, it asks
+   * OpenTelemetry API on the application's class path. If that API has no current span, it asks
    * OpenTelemetry's Java agent.
    */
   public static TraceSource openTelemetry() {

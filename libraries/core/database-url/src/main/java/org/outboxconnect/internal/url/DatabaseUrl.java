@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@code postgres://} or JDBC URL, completed from {@code PG*} variables and the password file.
  * Only {@link #password} reveals the password. A URL is rejected if a typo could have moved part of
- * the password into a host, database or user name, because error messages quote those.
+ * the password into a host, database or user name, because error messages quote those names and would reveal the password.
  */
 public final class DatabaseUrl {
 
-  /** The URL that leaves everything to the environment. */
+  /** An empty URL, with which the {@code PG*} variables supply all connection parameters. */
   public static final String FROM_ENVIRONMENT = "postgres://";
 
   private static final Pattern URI =
@@ -103,7 +103,7 @@ public final class DatabaseUrl {
   }
 
   /**
-   * Reads a JDBC URL, and returns the parameters that stay in it. As in pgjdbc, the address comes
+   * Reads a JDBC URL, and returns its query parameters other than the user and the password. As in pgjdbc, the address comes
    * only from the URL, never from the environment.
    */
   private List<String> readJdbc(Matcher jdbc) {
@@ -207,7 +207,7 @@ public final class DatabaseUrl {
   }
 
   /**
-   * Whether the URL names an authentication plugin or socket factory, which may read any parameter.
+   * Whether the URL names an authentication plugin or a socket factory. Such a plugin may read URL parameters that the driver itself does not know.
    */
   public boolean hasDriverPlugin() {
     return jdbcUrl.matches(".*[?&](authenticationPluginClassName|socketFactory)=[^&].*");
@@ -220,7 +220,7 @@ public final class DatabaseUrl {
         .collect(Collectors.joining(",", "postgres://", "/" + Parameters.encode(database())));
   }
 
-  /** An equivalent URL that can be printed. */
+  /** Returns an equivalent URL without the password and other secrets, so that it can be printed. */
   public String withoutPassword() {
     String user = Parameters.encode(user());
     return jdbcUrl.contains("?")
@@ -229,7 +229,7 @@ public final class DatabaseUrl {
         : "postgres://" + user + "@" + location().substring("postgres://".length());
   }
 
-  /** The database; by default the one named after the user. */
+  /** The name of the database. It defaults to the name of the user. */
   public String database() {
     return parameters.getOrDefault("dbname", user());
   }

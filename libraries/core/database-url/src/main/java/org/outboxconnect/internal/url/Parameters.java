@@ -31,7 +31,7 @@ final class Parameters {
           Map.entry("target_session_attrs", "targetServerType"),
           Map.entry("load_balance_hosts", "loadBalanceHosts"));
 
-  /** Values that pgjdbc spells differently. */
+  /** Maps a libpq parameter, written as name=value, to the value that pgjdbc expects instead. */
   private static final Map<String, String> JDBC_VALUES =
       Map.of(
           "target_session_attrs=read-write", "primary",
@@ -42,7 +42,7 @@ final class Parameters {
           "load_balance_hosts=disable", "false");
 
   /**
-   * Matches the parameters that are accepted but ignored, because each tool sets its own name,
+   * Matches the parameters that are accepted but ignored, because each of our tools sets its own application name,
    * timeouts and session options.
    */
   private static final String IGNORED =
@@ -87,7 +87,7 @@ final class Parameters {
       jdbc.putIfAbsent("sslmode", "verify-full");
     }
     jdbc.keySet().removeAll(present);
-    // The driver's parameter ssl implies verify-full, which PGSSLMODE must not weaken.
+    // If the URL has pgjdbc's parameter ssl, do not add an sslmode. That parameter implies sslmode=verify-full, and the variable PGSSLMODE must not weaken that mode.
     if (present.contains("ssl")) {
       jdbc.remove("sslmode");
     }

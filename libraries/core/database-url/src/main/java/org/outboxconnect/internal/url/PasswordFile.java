@@ -56,7 +56,7 @@ final class PasswordFile {
     }
   }
 
-  /** Splits at unescaped colons. Escapes stay, because an escaped asterisk is not a wildcard. */
+  /** Splits a line at its unescaped colons. The fields keep their backslashes, so that the caller can distinguish an escaped asterisk from the wildcard. */
   private static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();
     int start = 0;

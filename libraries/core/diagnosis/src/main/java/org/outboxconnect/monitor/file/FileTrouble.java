@@ -16,7 +16,7 @@ public final class FileTrouble {
 
   private FileTrouble() {}
 
-  /** A description without the path or a Java class name. */
+  /** Describes the failure in plain words, without the path or a Java class name. */
   public static String text(Exception failure) {
     if (failure instanceof NoSuchFileException) {
       return "no such file or directory";

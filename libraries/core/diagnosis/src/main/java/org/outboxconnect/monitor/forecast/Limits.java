@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits that a server cannot report.
+ * The limits on a slot that PostgreSQL cannot report, and that therefore have to be configured.
  *
  * @param walVolumeBytes size of the volume that holds the WAL; null if unknown
  * @param providerIdle how long a slot may be without a consumer before the cloud provider removes

@@ -4,14 +4,12 @@ import java.util.Arrays;
 import java.util.OptionalDouble;
 
 /**
- * How much WAL a server writes, in bytes per minute, oldest first. Immutable.
+ * The number of WAL bytes that a server has written in each recent minute, oldest minute first. Immutable.
  *
  * <p>The class forecasts how long it takes to write a given amount of WAL. With 24 hours of
  * history, the forecast is the shorter of two estimates. The first, the replay, assumes that the
  * last 24 hours repeat from their start. The second assumes that the mean rate of the last hour
- * continues. The replay anticipates nightly and hourly batch jobs: for a nightly job it gave 4
- * hours of warning, where the mean alone gave 7 minutes. The mean detects a change in load. With
- * less history, the forecast has low confidence and uses the higher of the 5-minute mean and the
+ * continues. The replay anticipates nightly and hourly batch jobs. For example, it warned 4 hours before a nightly job, whereas the mean alone gave only 7 minutes of warning. The mean is needed to detect a change in load. With less than 24 hours of history, the forecast has low confidence and uses the higher of the 5-minute mean and the
  * overall mean.
  */
 public final class WalLoad {
@@ -33,7 +31,7 @@ public final class WalLoad {
     return new WalLoad(Arrays.copyOfRange(minuteBytes, from, minuteBytes.length));
   }
 
-  /** Tells whether less than a day is known. */
+  /** Whether the history covers less than a day. */
   public boolean isLowConfidence() {
     return bytes.length < DAY;
   }
@@ -52,7 +50,7 @@ public final class WalLoad {
   /**
    * Estimates the seconds until the given amount of WAL is written.
    *
-   * @return infinity if nothing is written; empty within the first minute, when nothing is known
+   * @return the estimate; infinity if the server writes no WAL; empty if the history does not cover a full minute yet
    */
   public OptionalDouble secondsToWrite(long room) {
     if (bytes.length == 0) {
@@ -81,13 +79,13 @@ public final class WalLoad {
     if (day == 0) {
       return Double.POSITIVE_INFINITY;
     }
-    long wholeDays = (room - 1) / day; // leaves a remainder of at most one day
+    // Count whole days first. Subtracting 1 leaves between 1 byte and one day's WAL for the last day.
+    long wholeDays = (room - 1) / day;
     return (wholeDays * DAY + minutesUntil(room - wholeDays * day)) * MINUTE_SECONDS;
   }
 
   /**
-   * Minutes of the replayed day until {@code rest} bytes are written; {@code rest} is between 1 and
-   * the day's total.
+   * Returns how many minutes the server took, from the start of the recorded day, to write {@code rest} bytes. {@code rest} must be between 1 and the day's total.
    */
   private double minutesUntil(long rest) {
     long left = rest;

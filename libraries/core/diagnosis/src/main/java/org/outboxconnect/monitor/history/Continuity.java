@@ -12,7 +12,7 @@ import org.outboxconnect.monitor.sample.ServerSample;
  *
  * @param systemIdentifier the server's system identifier; null if unknown
  * @param timeline its timeline; null if unknown
- * @param head its end of WAL
+ * @param head the LSN at which the server's WAL ended at the time of the poll
  */
 record Continuity(@Nullable Long systemIdentifier, @Nullable Integer timeline, Lsn head) {
 

@@ -6,10 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value and the time of the poll at which it last changed. Null is a value like any other. Not
+ * Tracks a value that the monitor polls, and the time of the poll at which the value last changed. Null is a value like any other. Not
  * thread-safe.
  *
- * @param <T> its type
+ * @param <T> the type of the value
  */
 final class LastChange<T> {
 

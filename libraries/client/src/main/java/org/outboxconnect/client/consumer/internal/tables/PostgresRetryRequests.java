@@ -12,7 +12,7 @@ import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.Identity;
 import org.outboxconnect.contract.internal.MovedOffsets;
 
-/** {@link RetryRequests} on PostgreSQL. */
+/** Implements {@link RetryRequests} on PostgreSQL. Each dead letter has a row in {@code inbox_parked}. An operator requests a redrive by setting the row's column {@code retry} to {@code requested}. The consumer then claims the row by setting that column to {@code running}. */
 record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements RetryRequests {
 
   private static final String HAS_COLUMN =
@@ -29,11 +29,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
               .formatted(MovedOffsets.GENERATION);
 
   /**
-   * Requests a retry of the dead letters that wait behind a claimed row of the same key. A row is
-   * claimed while its column {@code retry} is {@code running}. Only rows at higher offsets are
-   * requested, because including earlier rows could cause an endless loop. If a key has more rows
-   * than one redrive can claim, and it keeps failing, each redrive would request again the rows
-   * that the previous one had tried.
+   * Requests a retry of the dead letters that wait behind a claimed row of the same key. Only rows at higher offsets than the claimed row are requested. Requesting earlier rows too could cause an endless loop: suppose that a key has more rows than one redrive can claim, and that its records keep failing. Each redrive would then request the rows that the previous redrive had just tried.
    */
   private static final String REQUEST_WAITING =
       """
@@ -52,8 +48,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
       "UPDATE inbox_parked SET retry = ?" + WHERE_OWN + "'running'";
 
   /**
-   * Requests every row that failed or waits. It omits unreadable records, which would fail again,
-   * and those that have crashed a process, which could do so again.
+   * Requests a retry of every dead letter whose processing failed, or that waits behind an earlier dead letter of its key. Unreadable records are omitted, because they would fail again. Records that have crashed the consumer's process are omitted, because they could crash it again.
    */
   private static final String REQUEST =
       "UPDATE inbox_parked SET retry = 'requested' WHERE consumer = ? AND (topic, partition) IN (SELECT * FROM unnest(?::text[], ?::int4[]))"
@@ -63,7 +58,7 @@ record PostgresRetryRequests(PostgresSql sql, ConsumerRows rows) implements Retr
   public Set<Identity> claim(Collection<TopicPartition> partitions, boolean all)
       throws SQLException {
     if (!sql.exists(HAS_COLUMN)) {
-      return Set.of(); // version V5 of the inbox schema has no column retry
+      return Set.of(); // Inbox schema V5 has no column retry, so nothing can be requested.
     }
     finish(partitions); // Release the rows that a crashed process has left marked as running.
     if (all) {

@@ -15,24 +15,24 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.contract.internal.Queries;
 import org.outboxconnect.contract.internal.Queries.RowMapper;
 
-/** Runs statements in the inbox's schema. A {@link List} parameter fills several placeholders. */
+/** Runs statements in the inbox's schema. If a parameter is a {@link List}, each of its elements is bound as a separate parameter. */
 record PostgresSql(Connection connection, InboxSchema schema) {
 
-  /** An array parameter. */
+  /** A parameter that is bound as one SQL array, whose elements have the given SQL type. */
   record Column(String type, List<?> values) {
     static <T> Column of(String type, Collection<T> rows, Function<T, Object> value) {
       return new Column(type, rows.stream().map(value).toList());
     }
   }
 
-  /** Two array parameters: the topics and the partition numbers. */
+  /** Converts the partitions to two array parameters: the topics and the partition numbers. */
   static List<Column> partitions(Collection<TopicPartition> partitions) {
     return List.of(
         Column.of("text", partitions, TopicPartition::topic),
         Column.of("int4", partitions, TopicPartition::partition));
   }
 
-  /** Four array parameters: topic, partition, first offset and end offset. */
+  /** Converts the ranges to four array parameters: the topics, the partition numbers, the first offsets and the end offsets. */
   static List<?> ranges(Map<TopicPartition, Range> ranges) {
     return List.of(
         partitions(ranges.keySet()),

@@ -14,10 +14,9 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Restored;
 
 /**
- * Table {@code inbox_progress}: the last batch of each partition, and whether it finished. The
+ * Accesses the table {@code inbox_progress}, which records a consumer's last batch of each partition, and whether that batch finished. The
  * records from the offset {@code finished_to} up to {@code started_to} are <em>in flight</em>,
- * which means that their processing has begun but not finished. A <em>run</em> is one start of a
- * consumer. A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached.
+ * which means that their processing has begun but not finished. A <em>run</em> is the life of one consumer instance, from its start to its stop. A <em>checkpoint</em> is an offset that {@code finished_to} is known to have reached.
  */
 public interface ProgressTable {
 
@@ -26,10 +25,9 @@ public interface ProgressTable {
    *
    * @param unfinished the offsets from {@code finished_to} to {@code started_to}; 0 to 0 if the
    *     partition has no row
-   * @param run identifies the run that wrote the row. Its second half is the {@link
-   *     ProgressTable#fingerprint} of that batch's first message. Null if the partition has no row
-   * @param interrupted whether a process crashed or failed with some of these records in flight
-   * @param anyParked false if {@code inbox_parked} is empty, which saves looking up the keys
+   * @param run a UUID whose first half identifies the run that wrote the row. Its second half is the {@link ProgressTable#fingerprint} of the first message in the batch that the row describes. Null if the partition has no row
+   * @param interrupted whether a process crashed or failed while some records of the new batch were in flight
+   * @param anyParked whether {@code inbox_parked} may hold dead letters of this consumer. If it is false, the caller need not check whether the batch's keys have dead letters
    */
   record Progress(
       TopicPartition partition,
@@ -38,7 +36,7 @@ public interface ProgressTable {
       boolean interrupted,
       boolean anyParked) {
 
-    /** Whether this very message, not just its offset, was the only one in flight. */
+    /** Whether this record was the only record of its partition that was in flight. Both its offset and the fingerprint of its message ID must match, so another message at the same offset does not count. */
     public boolean isOnly(Received record) {
       long offset = record.raw().offset();
       return partition.equals(record.partition())
@@ -48,7 +46,7 @@ public interface ProgressTable {
     }
   }
 
-  /** Returns a 64-bit digest of the message's ID, which identifies it in a row; 0 without an ID. */
+  /** Returns a 64-bit digest of the record's message ID, or 0 if the record has no ID. A row stores this digest to identify the first message of its batch. */
   static long fingerprint(Received record) {
     UUID id = record.messageId();
     return id == null ? 0 : id.getMostSignificantBits() ^ id.getLeastSignificantBits();
@@ -73,15 +71,14 @@ public interface ProgressTable {
 
   /**
    * Advances {@code finished_to} of the partitions, in the transaction that applies or dead-letters
-   * their records. It also makes the commit of that transaction durable.
+   * their records. On PostgreSQL, this method also makes the commit of that transaction durable.
    *
-   * @throws Restored if a row is missing or below its checkpoint: the database has lost
-   *     transactions since the batch began, and the next batch determines where to resume
+   * @throws Restored if a partition's row is missing, or its {@code finished_to} is below the checkpoint. This means that the database has lost transactions since the batch began. The consumer determines where to resume when it begins the next batch
    */
   void finish(Map<TopicPartition, Long> ends, ToLongFunction<TopicPartition> checkpoint)
       throws SQLException;
 
-  /** Whether the partition's row is at or beyond the checkpoint. It does not lock the row. */
+  /** Whether the partition's {@code finished_to} is at or beyond the checkpoint. This method does not lock the row. */
   boolean hasReached(TopicPartition partition, long checkpoint) throws SQLException;
 
   /** Marks the records from {@code finished_to} up to these offsets as in flight in this run. */
@@ -94,11 +91,10 @@ public interface ProgressTable {
   boolean hasReachedUnderOtherName(TopicPartition partition, long checkpoint) throws SQLException;
 
   /**
-   * Whether this transaction can advance this run's row of the partition. It cannot if it runs in a
-   * tenant's database or schema, because the row does not exist there.
+   * Whether the current transaction can advance the row that this run has written for the partition. A multi-tenant application can run the transaction in the database or schema of one tenant. The row does not exist there, so the result is then false.
    */
   boolean isVisible(TopicPartition partition) throws SQLException;
 
-  /** Removes this run's in-flight marks, so that an orderly stop does not look like a crash. */
+  /** Empties the range of offsets in flight in this run's rows of these partitions, so that an orderly stop does not look like a crash. */
   void cancel(Set<TopicPartition> partitions) throws SQLException;
 }

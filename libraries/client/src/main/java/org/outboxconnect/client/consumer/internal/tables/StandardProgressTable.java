@@ -21,16 +21,13 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** {@link ProgressTable} in standard SQL. */
+/** Implements {@link ProgressTable} for the SQL databases other than PostgreSQL. A partition's row holds the range of offsets that are in flight, which means that the consumer has begun but not finished processing them. */
 record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTable {
 
   private record Row(TopicPartition partition, Range unfinished, UUID run) {}
 
   /**
-   * Marks the batch as in flight, and returns the previous state. If the batch overlaps a batch
-   * that a crash has interrupted, its records are processed individually, and {@code inbox_attempt}
-   * tracks which record is in flight. In that case the interrupted partitions keep their rows, and
-   * the other partitions get an empty range.
+   * Marks the batch as in flight, and returns the previous state. There is one exception. If the batch overlaps an earlier batch that a crash has interrupted, the consumer processes the records individually, and the table {@code inbox_attempt} tracks which record is in flight. This method then leaves the rows of the interrupted partitions unchanged, and stores an empty range for the other partitions.
    */
   @Override
   public List<Progress> begin(Map<TopicPartition, Range> ranges, List<Received> records)
@@ -115,9 +112,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
               + " THEN "
               + ends.get(partition)
               + " ELSE %1$s END";
-      // If nothing was updated, look for the row: a driver may not count a row that already has
-      // these
-      // values.
+      // If the UPDATE reports no row, check whether a matching row exists. Some drivers do not count a row that already had the new values. If no row matches, the database has lost committed transactions, for example in a restore.
       if (sql.update(
                   "UPDATE %s SET %s, %s%s"
                       .formatted(
@@ -183,7 +178,7 @@ record StandardProgressTable(Sql sql, ConsumerRows rows) implements ProgressTabl
     }
   }
 
-  /** Sorts the partitions, so that two instances lock rows in the same order. */
+  /** Sorts the partitions, so that two instances of the consumer lock rows in the same order. */
   private static List<TopicPartition> sorted(Set<TopicPartition> partitions) {
     return partitions.stream()
         .sorted(
