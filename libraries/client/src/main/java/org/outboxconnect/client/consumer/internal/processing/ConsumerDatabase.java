@@ -26,7 +26,7 @@ import org.outboxconnect.contract.internal.tracing.JavaAgent;
 import org.outboxconnect.contract.internal.tracing.Scope;
 
 /**
- * Runs transactions, and retries them after transient failures for as long as it takes. Only {@link
+ * Runs the transactions of an inbox consumer, and retries them after transient failures for as long as it takes. A transaction either calls the application's message handler, or does <em>bookkeeping</em>, which means that it runs only the consumer's own statements. Only {@link
  * #cancel} and {@link #abort} are thread-safe.
  */
 final class ConsumerDatabase {
@@ -77,14 +77,13 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Returns the clock through which the handler is called, so that a call that hangs can be ended
-   * together with its transaction.
+   * Returns the {@link HandlerClock} that times the handler's calls in this object's transactions. Call the handler through that clock, so that a call that hangs can be ended together with its transaction.
    */
   HandlerClock clock() {
     return clock;
   }
 
-  /** Statements without a result. Like all work here, they may run several times. */
+  /** Statements without a result. They may run several times, because a transaction that fails is retried. */
   @FunctionalInterface
   interface Write {
     void on(Tables tables) throws SQLException;
@@ -97,7 +96,7 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Commits work that calls the handler.
+   * Runs work that calls the handler in a transaction, and commits that transaction.
    *
    * @throws HandlerFailure if the handler or the commit failed, and the failure is not transient
    * @throws InboxConsumerException if anything else failed, and the failure is not transient
@@ -127,12 +126,12 @@ final class ConsumerDatabase {
     untraced = Scope.NONE;
   }
 
-  /** Returns the tables on this connection, for work that calls the handler. */
+  /** Gives access to the consumer's tables through this connection. Work that calls the handler needs this method, because it receives only the connection. */
   Tables tablesOn(Connection connection) throws SQLException {
     return tables.on(connection);
   }
 
-  /** Commits the consumer's own bookkeeping. */
+  /** Runs bookkeeping statements in a transaction, commits it, and returns their result. */
   <T> T query(Query<T> work) {
     return query(work, Purpose.BOOKKEEPING);
   }
@@ -151,7 +150,7 @@ final class ConsumerDatabase {
     execute(write, Purpose.BOOKKEEPING);
   }
 
-  /** Like {@link #execute(Write)}, but does not wait for a database that no longer exists. */
+  /** Runs bookkeeping statements while the application's {@code MessageContext} may have selected a tenant's database. Unlike {@link #execute(Write)}, this method fails instead of retrying if that database no longer exists. */
   void executeInContext(Write write) {
     execute(write, Purpose.TENANT_BOOKKEEPING);
   }
@@ -213,7 +212,7 @@ final class ConsumerDatabase {
   }
 
   /**
-   * Runs the work in one transaction. It throws what the work threw, even if the {@link
+   * Runs the work in one transaction. This method throws what the work threw, even if the {@link
    * TransactionRunner} has wrapped, replaced or swallowed that exception.
    */
   private <T> T once(TransactionRunner.Work<T> work, boolean callsHandler) throws Exception {
@@ -333,10 +332,8 @@ final class ConsumerDatabase {
   }
 
   private static InboxConsumerException fatal(Exception failure) {
-    if (failure.getClass()
-        == OutboxException
-            .class) { // This exception reports a defect of the inbox table, and its message already
-      // has a hint.
+    if (failure.getClass() == OutboxException.class) {
+      // This exception reports a defect of the inbox table, and its message already has a hint.
       return new InboxConsumerException(
           "The inbox consumer cannot continue. " + failure.getMessage(), failure);
     }

@@ -8,11 +8,11 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
-/** The application's context for one message, which lasts until it is closed. */
+/** Holds the context that the application's {@link MessageContext} has set on the current thread for one message, such as a tenant. Closing this scope removes the context. */
 record ContextScope(@Nullable AutoCloseable context) implements AutoCloseable {
 
   /**
-   * Opens the context of the first record. With a context, a transaction has at most one record.
+   * Opens the context for the records of one transaction. Only the first record is used, because a consumer that has a {@link MessageContext} puts at most one record into each transaction.
    */
   static ContextScope open(Settings settings, List<Received.WithMessage> records)
       throws HandlerFailure {

@@ -4,7 +4,7 @@ import javax.sql.DataSource;
 import org.outboxconnect.client.consumer.TransactionRunner;
 import org.outboxconnect.client.internal.Transactions;
 
-/** The default runner: a plain JDBC transaction. */
+/** The default {@link TransactionRunner}, which runs the work in a plain JDBC transaction. */
 public record DataSourceRunner(DataSource dataSource) implements TransactionRunner {
 
   @Override

@@ -19,12 +19,12 @@ import org.outboxconnect.client.internal.TruncatedIds;
 /** Records messages in the inbox and calls the handler for the new ones. */
 record Effects(Settings settings, Settings.Handler handler) {
 
-  /** Runs between the insert and the handler, unless all records are duplicates. */
+  /** A callback that runs after the message IDs have been inserted into the inbox, and before the handler is called. It does not run if all records are duplicates. */
   @FunctionalInterface
   interface BeforeHandler {
     BeforeHandler NOTHING = newRecords -> {};
 
-    /** Throws {@link Stopped} to roll back before the handler is called for these many records. */
+    /** Receives the number of new records that the handler is about to get. An implementation can throw {@link Stopped} to roll the transaction back before the handler is called. */
     void run(int newRecords) throws SQLException;
   }
 
@@ -54,9 +54,9 @@ record Effects(Settings settings, Settings.Handler handler) {
       settings.inbox().applyAll(connection, ids, handling);
       return handled.size();
     } catch (SQLException | AbortedTransactionException | EndedTransactionException e) {
-      if (!handled
-          .isEmpty()) { // The handler has run, so this counts as its failure: it may have swallowed
-        // an SQL error or lost the connection.
+      if (!handled.isEmpty()) {
+        // The handler has already run, so the exception counts as a failure of the handler. The
+        // handler may have swallowed an SQL error, or lost the connection.
         throw new HandlerFailure(e, connection);
       }
       throw e;
@@ -68,8 +68,7 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Returns the IDs to record in the inbox. A record that an operator has replayed for this
-   * consumer has a derived inbox ID, so that it is applied once more. For such a record, the
+   * Returns the IDs to record in the inbox. An operator can <em>replay</em> a past event for this consumer, which publishes the event again. The replayed record has an inbox ID that is derived from the event's ID but differs from it, so that the event is applied once more. For such a record, the
    * event's own ID is recorded too, because the original record may never have arrived.
    */
   private static List<UUID> idsOf(List<Received.WithMessage> records) {
@@ -119,8 +118,7 @@ record Effects(Settings settings, Settings.Handler handler) {
   }
 
   /**
-   * Fetches the stored payloads of these records. It runs after the inbox insert, so that nothing
-   * is fetched for a duplicate, whose payload may have expired from the payload store.
+   * Fetches the payloads that these records only refer to, because the writer has put them into a payload store such as S3. This method runs after the inbox insert, so that nothing is fetched for a duplicate. The payload of a duplicate may have expired from the payload store.
    */
   private List<Received.WithMessage> withPayloads(
       Connection connection, List<Received.WithMessage> records) throws HandlerFailure {

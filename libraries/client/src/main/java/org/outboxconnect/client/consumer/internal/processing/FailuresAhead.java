@@ -56,7 +56,7 @@ final class FailuresAhead {
         : Optional.empty();
   }
 
-  /** Logs a failure, unless another one has just been logged. */
+  /** Logs a failure, unless another failure was logged within the last {@link #LOG_INTERVAL}. */
   void log(Received record, HandlerFailure failure) {
     int others;
     synchronized (this) {

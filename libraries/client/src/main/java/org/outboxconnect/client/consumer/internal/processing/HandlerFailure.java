@@ -7,7 +7,7 @@ import org.outboxconnect.client.EndedTransactionException;
 import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.internal.SqlStates;
 
-/** The handler threw, or its transaction could not be committed. */
+/** Reports that the application's message handler threw an exception, or that the handler's transaction could not be committed. */
 final class HandlerFailure extends Exception {
 
   private static final long serialVersionUID = 1L;
@@ -16,14 +16,13 @@ final class HandlerFailure extends Exception {
   /** Where a transaction with the handler has failed. */
   enum Phase {
     /**
-     * In the application's filter or {@code MessageContext}, or in the database that this context
-     * has selected.
+     * The failure occurred in the application's message filter, in its {@code MessageContext}, or in the tenant's database that this context has selected.
      */
     BEFORE_HANDLER,
     HANDLER,
-    /** In the handler, after one of its statements has committed the transaction. */
+    /** The failure occurred in the handler, after one of the handler's own SQL statements had committed the transaction. */
     PARTLY_COMMITTED,
-    /** In the commit, or in a callback of the framework before or after it. */
+    /** The commit failed, or a callback failed that the application's transaction framework runs before or after the commit. */
     COMMIT
   }
 
@@ -58,7 +57,7 @@ final class HandlerFailure extends Exception {
     return cause == null ? this : cause;
   }
 
-  /** Why the payload cannot be read, if that is the cause. A retry would not help. */
+  /** Returns why the message's payload cannot be read, or empty if this failure has another cause. A retry does not help with an unreadable payload. */
   Optional<String> unreadable() {
     return Failures.unreadable(this);
   }
@@ -78,8 +77,7 @@ final class HandlerFailure extends Exception {
   }
 
   /**
-   * Whether the handler has ended its transaction. One sign is a suppressed exception, which is
-   * added when the rollback to the handler's savepoint fails.
+   * Whether the handler has committed or rolled back its transaction itself. A suppressed exception is one sign of that. The inbox sets a savepoint before it calls the handler, and rolls back to that savepoint after a failure. If the transaction has ended, that rollback fails, and its error is added to this exception as a suppressed exception.
    */
   boolean hasEndedTransaction() {
     return !connectionBroken

@@ -20,9 +20,7 @@ import org.outboxconnect.contract.internal.tracing.AgentSpans;
 public record HandlerSpan(String name, Map<String, Object> attributes, boolean continuesTrace) {
 
   /**
-   * The age of an event from which its span only links to the writer's trace, instead of continuing
-   * it. Tracing back ends wait for a limited time for the rest of a trace before they sample it,
-   * and this age is above that time.
+   * If an event is at least this old, its span only links to the writer's trace instead of continuing that trace. A tracing back end waits only a limited time for further spans before it samples a trace. This age is longer than that wait, so the span of such an event would arrive too late.
    */
   private static final Duration MAX_TRACE_AGE = Duration.ofMinutes(1);
 

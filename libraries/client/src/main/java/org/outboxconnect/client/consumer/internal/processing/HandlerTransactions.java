@@ -41,13 +41,11 @@ final class HandlerTransactions {
   private final List<Received.WithMessage> handled = new ArrayList<>();
 
   /**
-   * The failures of records whose shared transaction was committed halfway by an SQL statement of
-   * the handler, by inbox ID. An entry stays until its record is run alone, and that run then
-   * throws the stored failure instead of calling the handler again.
+   * The failures of partly committed records, by inbox ID. These records shared a transaction, and an SQL statement of the handler committed that transaction too early. An entry stays until {@link #run} is called for its record alone. That call throws the stored failure instead of calling the handler again.
    */
   private final Map<UUID, HandlerFailure> partlyCommitted = new HashMap<>();
 
-  /** The statements of a transaction, which may run several times. */
+  /** The statements of a transaction. They may run several times, because a transaction that fails is retried. */
   @FunctionalInterface
   interface Body<T> {
     T on(Connection connection, boolean hasContext) throws SQLException, HandlerFailure;
@@ -78,7 +76,7 @@ final class HandlerTransactions {
    * Runs the body in a transaction and commits it, inside the {@code MessageContext} that the
    * application sets for the records, if any.
    *
-   * @throws HandlerFailure if the records are the cause, and are not applied
+   * @throws HandlerFailure if the records have caused a failure, and have not been applied
    * @throws InboxConsumerException if the failure would affect every record, so that the consumer
    *     cannot continue
    */
@@ -95,8 +93,7 @@ final class HandlerTransactions {
         unusable = e.getCause();
       }
     }
-    // The database that the context selected is unusable. Test the consumer's own inbox with a
-    // random ID. If that is unusable too, this call throws and stops the consumer.
+    // The database that the context selected is unusable. Test the inbox in the consumer's own database by checking for a random ID. If that inbox is unusable too, isRecorded throws an exception that stops the consumer.
     isRecorded(List.of(UUID.randomUUID()));
     LOG.log(
         Level.WARNING,
@@ -175,8 +172,7 @@ final class HandlerTransactions {
   }
 
   /**
-   * Whether the inbox has all of these IDs. It inserts them and rolls back, because a query would
-   * not wait for a commit that is still running.
+   * Whether the inbox has all of these IDs. To find out, this method inserts the IDs, and rolls back if any of them is new. It does not use a SELECT, because a SELECT would not wait for a commit that is still running.
    */
   private boolean isRecorded(List<UUID> ids) {
     try {

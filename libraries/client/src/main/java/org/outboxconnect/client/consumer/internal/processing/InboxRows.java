@@ -11,8 +11,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
  * Checks that the inbox still has the rows of records that were applied while earlier records of
- * their partition were unfinished. Such records do not advance {@code inbox_progress}, so that
- * table does not show whether a restore of the database has undone them.
+ * their partition were unfinished. The table {@code inbox_progress} stores the offset up to which each partition is finished. Such records do not advance that offset, so the table does not show whether a restore of the database has undone them.
  *
  * <p>The check inserts the IDs, and rolls back if any ID turns out to be new. It does not use a
  * SELECT, because that would fix the transaction's snapshot before the handler runs. At
@@ -24,7 +23,7 @@ record InboxRows(Settings settings, ConsumerDatabase database) {
   /**
    * Checks the rows in the open transaction.
    *
-   * @throws Restored if one is missing; the transaction must be rolled back
+   * @throws Restored if a row is missing; the transaction must be rolled back
    */
   void require(Connection connection, List<Pending> records) throws SQLException {
     List<UUID> ids = records.stream().map(each -> each.readable().inboxId()).toList();

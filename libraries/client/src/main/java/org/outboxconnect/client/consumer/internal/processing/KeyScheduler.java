@@ -18,18 +18,17 @@ import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.processing.PartitionWindow.Entry;
 
 /**
- * Decides which record may run, and which offset may be committed, when keys run in parallel. It
- * has no threads, clock or I/O, so that a simulation can test it. Not thread-safe.
+ * Decides which record may run, and which offset may be committed, when a consumer processes the records of different keys in parallel. It has no threads, clock or I/O, so that a simulation can test it. Not thread-safe.
  *
- * <p>A record runs in one of two ways:
+ * <p>The table {@code inbox_progress} stores the offset up to which each partition is finished. A <em>checkpoint</em> is an offset that this table is known to have reached. A record runs in one of two ways:
  *
  * <ul>
  *   <li><em>Ahead</em>, as soon as the earlier records of its key have finished. Its transaction
- *       writes only its inbox row. A failure blocks its key, and is not counted. The record can
+ *       writes only its inbox row. A failure blocks the later records of its key, and does not count as an attempt. The record can
  *       then be retried ahead, so that it need not wait for the records of other keys.
  *   <li>In a <em>turn</em>, once {@code inbox_progress} has <em>passed</em> all earlier records of
  *       its partition, which means that the partition's offset in that table is beyond them. A turn
- *       counts attempts, can make a dead letter, and advances {@code inbox_progress}. Only one turn
+ *       counts attempts, can create a dead letter, and advances {@code inbox_progress}. Only one turn
  *       runs at a time.
  * </ul>
  *
@@ -44,8 +43,7 @@ final class KeyScheduler<R> {
   private static final int READY_PER_THREAD = 4;
 
   /**
-   * The fraction of its share of the {@link Limit} that a partition may use even if the other
-   * partitions have used up that limit.
+   * Each partition has an equal share of the memory {@link Limit}. A partition may use this fraction of its share even if the other partitions have used up the whole limit.
    */
   private static final double RESERVE = 0.1;
 
@@ -58,8 +56,7 @@ final class KeyScheduler<R> {
   /**
    * A record that was polled.
    *
-   * @param needsTurn whether the record may run only in its turn, and not ahead. That is so if it
-   *     is unreadable or already a dead letter, or if its key has a dead letter
+   * @param needsTurn whether the record may run only in its turn, and not ahead. This is true if the record is unreadable or already a dead letter, or if its key has a dead letter
    */
   record Arrival<R>(long offset, @Nullable String key, long bytes, boolean needsTurn, R record) {}
 
@@ -83,7 +80,7 @@ final class KeyScheduler<R> {
   enum Outcome {
     APPLIED,
     DUPLICATE,
-    /** The filter has rejected it, so it has no inbox row. */
+    /** The application's message filter has rejected the record, so it has no inbox row. */
     FILTERED
   }
 
@@ -107,8 +104,7 @@ final class KeyScheduler<R> {
 
   /**
    * A sequence of {@code count} finished records of one partition, which {@code inbox_progress} may
-   * pass by advancing to the offset {@code end}. It may do so only if it is still at or beyond
-   * {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
+   * pass by advancing to the offset {@code end}. The table may advance only if its offset is still at or beyond {@code checkpoint}, and the inbox still has a row for each record in {@code rows}.
    */
   record Pass<R>(PartitionWindow<R> window, int count, long end, long checkpoint, List<R> rows) {
 
@@ -118,14 +114,13 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Where a partition stands.
+   * A snapshot of a partition's offsets.
    *
    * @param committable the offset that may be committed
    * @param position the next offset to read
    * @param interruptedTo the end of the range of offsets that were being processed during a crash,
    *     or 0 if there is no such range
-   * @param countedTo the offset up to which the partition's next owner has to count each attempt
-   *     before it calls the handler, so that a crash counts too. It is 0 if no record needs that
+   * @param countedTo an offset for the consumer that gets the partition next. For the records below this offset, that consumer has to count each attempt before it calls the handler, so that a crash counts as an attempt too. The value is 0 if no record needs such counting
    */
   record Standing(
       long committable, long checkpoint, long position, long interruptedTo, long countedTo) {}
@@ -134,8 +129,7 @@ final class KeyScheduler<R> {
   private final Limit limit;
 
   /**
-   * The records of each open partition. A partition moves to the end of this map when it starts a
-   * record, so that all partitions get their share of the threads.
+   * The records of each partition that has been opened with {@link #open}. A partition moves to the end of this map when one of its records starts, so that all partitions get their share of the threads.
    */
   private final Map<TopicPartition, PartitionWindow<R>> windows = new LinkedHashMap<>();
 
@@ -145,8 +139,7 @@ final class KeyScheduler<R> {
   private int runningRetries;
 
   /**
-   * How many retries may run ahead at once. Each success adds one, and each failure halves the
-   * number. Retries thus take one thread during an outage, and all of them soon after it.
+   * How many retries may run ahead at once. Each successful retry adds one, and each failed retry halves the number. So retries use one thread while a service that the handler calls is down, and can use all threads soon after that service has recovered.
    */
   private int maxRetries = 1;
 
@@ -154,8 +147,7 @@ final class KeyScheduler<R> {
 
   /**
    * The time until which new records take priority over retries. After a retry has failed, new
-   * records have priority for as long as that retry took, so that slow failures cannot use up a
-   * thread that healthy keys need.
+   * records have priority for as long as that retry took, so that slow failures cannot occupy a thread that the records of other keys need.
    */
   private long retriesYieldUntil = Long.MIN_VALUE;
 
@@ -184,7 +176,7 @@ final class KeyScheduler<R> {
     return partitions.stream().anyMatch(draining::contains);
   }
 
-  /** Drops the records of these partitions. The results of those that still run change nothing. */
+  /** Drops the records of these partitions. If one of these records is still running, its result is ignored. */
   void close(Collection<TopicPartition> partitions) {
     windows.keySet().removeAll(partitions);
   }
@@ -198,7 +190,7 @@ final class KeyScheduler<R> {
     draining.removeAll(partitions);
   }
 
-  /** Where each open partition stands. */
+  /** Returns the current offsets of each open partition. */
   Map<TopicPartition, Standing> standings() {
     Map<TopicPartition, Standing> standings = new HashMap<>();
     windows.forEach(
@@ -226,7 +218,7 @@ final class KeyScheduler<R> {
             && !window.isBehindInterrupted(window.position()));
   }
 
-  /** Whether a partition has used up its share while its lowest record waits. */
+  /** Whether a partition has used up its share of the {@link Limit}, while its unfinished record with the lowest offset waits for a turn. */
   boolean isFullBehindWaitingRecord(TopicPartition partition) {
     PartitionWindow<R> window = windows.get(partition);
     return window != null && window.isBlocked() && !isBelow(window, 0.9);
@@ -254,8 +246,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Prepares for the records of a poll. Call this method before looking up their dead letters in
-   * the database, and call {@link #add} afterwards.
+   * Prepares for the records of a poll. Call this method before querying the database for dead letters that affect those records, and call {@link #add} after the query.
    */
   void beginLookup(int assignedPartitions) {
     assigned = Math.max(1, assignedPartitions);
@@ -263,7 +254,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Adds as many of an open partition's records as fit, and returns the next offset to read.
+   * Adds as many polled records of an open partition as fit into its share of the {@link Limit}, and returns the next offset to read.
    *
    * @param position the consumer's position after these records
    */
@@ -382,7 +373,7 @@ final class KeyScheduler<R> {
     task.window.block(task.entry);
   }
 
-  /** Like {@link #failed}, but the record runs ahead again unless its turn comes first. */
+  /** Like {@link #failed}, but the record runs ahead again after the backoff, unless its turn comes first. */
   void failedForNow(Task<R> task, long now, long backoff) {
     releaseFailed(task.mode, now);
     task.window.blockUntil(task.entry, now + backoff);
@@ -399,7 +390,7 @@ final class KeyScheduler<R> {
   /**
    * Ends a turn that has applied or dead-lettered its record.
    *
-   * @param holdsKey whether the record is a dead letter for which the later ones of its key wait
+   * @param holdsKey whether the record is a dead letter that blocks the later records of its key
    */
   void settled(Task<R> task, boolean holdsKey) {
     release(task.mode);
@@ -433,8 +424,7 @@ final class KeyScheduler<R> {
   }
 
   /**
-   * Returns the finished records that {@code inbox_progress} may pass now. The caller must be done
-   * with one such list before it works on the next.
+   * Returns the finished records that {@code inbox_progress} may pass now. The caller must finish processing the returned list before it processes the result of another call.
    */
   List<Pass<R>> passes() {
     List<Pass<R>> passes = new ArrayList<>();

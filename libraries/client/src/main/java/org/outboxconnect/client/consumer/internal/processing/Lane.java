@@ -17,11 +17,10 @@ import org.outboxconnect.client.consumer.internal.tables.ConsumerTables.Tables;
 import org.outboxconnect.client.consumer.internal.tables.ParkedRecords;
 
 /**
- * What one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs one task at a time.
+ * Holds the objects that one thread needs to run the tasks of a {@link KeyScheduler}. A lane runs one task at a time.
  * A task processes one record, either <em>ahead</em>, while earlier records of its partition may be
- * unfinished, or in its <em>turn</em>, when they have all finished. A task's <em>checkpoint</em> is
- * an offset that {@code inbox_progress} has already reached, and its <em>predecessors</em> are
- * earlier records of the same key. Both are checked to detect a restore of the database. Other
+ * unfinished, or in its <em>turn</em>, when they have all finished. The table {@code inbox_progress} stores the offset up to which each partition is finished. A task's <em>checkpoint</em> is an offset that this table has already reached, and its <em>predecessors</em> are
+ * earlier records of the same key. The lane checks that the table is still at or beyond the checkpoint, and that the inbox still has the predecessors' rows. If either check fails, a restore of the database has undone earlier work. Other
  * threads may use only {@link #stop}, {@link #database} and {@link #thread}.
  */
 final class Lane {
@@ -29,7 +28,7 @@ final class Lane {
   final Stop stop = new Stop();
   final ConsumerDatabase database;
 
-  /** The thread that runs its current task, or null. */
+  /** The thread that runs this lane's current task, or null if the lane is idle. */
   volatile @Nullable Thread thread;
 
   private final Shared shared;
@@ -53,7 +52,7 @@ final class Lane {
   }
 
   /**
-   * Applies a record while earlier ones of its partition may be unfinished.
+   * Applies a record while earlier records of its partition may be unfinished.
    *
    * @throws Restored if the inbox has lost the row of a predecessor, or {@code inbox_progress} is
    *     below the checkpoint
@@ -61,10 +60,7 @@ final class Lane {
   KeyScheduler.Outcome runAhead(Task<Pending> task) throws HandlerFailure {
     stop.check();
     if (shared.settings().context() != null) {
-      // Check the checkpoint in a separate transaction, because the application's context may
-      // direct the record's transaction to another database. After a restore, that transaction
-      // cannot even tell which database it is in, because it recognizes the consumer's own database
-      // by the row in inbox_progress.
+      // Check the checkpoint in a separate transaction, because the application's MessageContext may direct the record's transaction to a tenant's database. The record's transaction recognizes the consumer's own database by the consumer's row in inbox_progress. A restore can undo that row, so the transaction could mistake the restored database for a tenant's, and skip the check.
       database.execute(tables -> requireCheckpoint(tables, task));
     }
     try {
@@ -74,8 +70,7 @@ final class Lane {
         throw missing;
       }
       // A predecessor's row may be missing only because it is in another tenant's database: the
-      // same key can belong to several tenants. So look for each row in the context of its own
-      // record.
+      // same key can belong to several tenants. So look for each predecessor's row in the database that the MessageContext selects for that predecessor.
       rows.requireInContexts(task.predecessors());
       return apply(task, List.of());
     }
@@ -117,9 +112,7 @@ final class Lane {
     }
 
     /**
-     * Checks the predecessors that have the same ID as this record. A duplicate or a replay of a
-     * predecessor is about to insert that predecessor's row itself, so a later check would not
-     * notice that the row was missing.
+     * Checks the inbox rows of the predecessors that have the same ID as this record. The IDs are the same if this record is a duplicate of a predecessor, or a replay of it that an operator has requested. Such a record inserts the predecessor's ID into the inbox itself, so a check after that insert would not notice that the row was missing.
      */
     @Override
     public void checkBeforeInsert(Connection connection) throws SQLException {
@@ -137,7 +130,7 @@ final class Lane {
   }
 
   /**
-   * Applies or dead-letters a partition's lowest record, and advances {@code inbox_progress}.
+   * Runs a record's turn: applies or dead-letters the first unfinished record of a partition, and advances {@code inbox_progress}.
    * Returns whether the record is a dead letter.
    *
    * @throws Pauses.Postponed if the record has to wait for a service that is down, or for its next

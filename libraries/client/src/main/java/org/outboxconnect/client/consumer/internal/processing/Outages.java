@@ -20,11 +20,8 @@ import org.outboxconnect.client.consumer.internal.Received;
 import org.outboxconnect.client.consumer.internal.Settings;
 
 /**
- * The partitions whose handler waits for a dependency, such as a service that is down. An outage
- * begins with the first failure that means {@link FailureAction#WAIT}, and ends when the handler
- * next succeeds in that partition. A partition waits for at most {@code maxWait}. If an outage
- * lasts that long, the records that were in the topic during it do not wait in a later outage, so
- * no record is delayed by {@code maxWait} twice. Thread-safe.
+ * Tracks the partitions whose handler waits for a dependency, such as a service that is down. An outage begins with the first failure for which the application's failure policy chooses {@link FailureAction#WAIT}. It ends when the handler
+ * next succeeds in that partition. The consumer's setting {@code maxWait} limits how long a partition waits. If an outage reaches that limit, the records that were already in the topic during that outage do not wait in a later outage. So no record is delayed by {@code maxWait} twice. Thread-safe.
  */
 final class Outages {
 
@@ -42,8 +39,7 @@ final class Outages {
   }
 
   /**
-   * Returns the action that the application's policy chooses. WAIT becomes RETRY once the outage
-   * has lasted too long.
+   * Returns the action that the application's failure policy chooses. WAIT is replaced by RETRY if the outage has lasted for {@code maxWait}, or if an earlier outage of that length has already delayed the record.
    */
   FailureAction action(Received.WithMessage record, HandlerFailure failure) {
     FailureAction action;
@@ -65,7 +61,7 @@ final class Outages {
     return waited.compareTo(settings.failures().maxWait()) < 0;
   }
 
-  /** Records a failure that means WAIT, and returns the time until the next try. */
+  /** Records a failure for which the failure policy has chosen WAIT, and returns the backoff before the next retry. */
   Duration record(Received record, HandlerFailure failure) {
     long now = System.nanoTime();
     Outage earlier = outages.getOrDefault(record.partition(), new Outage(now, 0, 0));
@@ -89,7 +85,7 @@ final class Outages {
   }
 
   /**
-   * Records the end of the partition's log if the partition has an outage. For a partition without
+   * Records the partition's end offset if the partition has an outage. That offset shows which records were already in the topic during the outage. For a partition without
    * an outage, {@code end} is not called.
    */
   void noteLogEnd(TopicPartition partition, LongSupplier end) {

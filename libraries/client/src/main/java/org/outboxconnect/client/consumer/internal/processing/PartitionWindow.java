@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Range;
 
 /**
- * The records of one partition that have been read, and that {@code inbox_progress} has not passed
- * yet. It is the part of {@link KeyScheduler} that keeps the order of each key. The table has
- * <em>passed</em> a record when its offset for the partition is beyond that record. A record runs
+ * Holds the records of one partition that have been read, but are not yet stored as finished in the table {@code inbox_progress}. This class is the part of {@link KeyScheduler} that keeps the order of each key. The table has one offset for each partition, and has <em>passed</em> a record when that offset is beyond the record. The <em>lowest</em> record is the one with the lowest offset. A record runs
  * either <em>ahead</em>, while earlier records of the partition may be unfinished, or in its
  * <em>turn</em>, when the table has passed all of them. Not thread-safe.
  *
@@ -70,8 +68,7 @@ final class PartitionWindow<R> {
 
     /**
      * The key's last applied record in this window, and the duplicates after it. If the inbox still
-     * has their rows, no restore of the database has undone the key's earlier records. A duplicate
-     * alone proves nothing about earlier records, because its row can be older than theirs.
+     * has their rows, no restore of the database has undone the key's earlier records. Checking only a duplicate would not be enough, because its inbox row can be older than the rows of the key's earlier records.
      */
     final Deque<R> predecessors = new ArrayDeque<>();
   }
@@ -84,7 +81,7 @@ final class PartitionWindow<R> {
   /** The lowest unfinished record, and all records after it. */
   private final Deque<Entry<R>> rest = new ArrayDeque<>();
 
-  /** The queued records that are the first of their key. */
+  /** The records that may run ahead at once, because each is queued and is the first unfinished record of its key. */
   private final Queue<Entry<R>> ready =
       new PriorityQueue<>(Comparator.comparingLong(e -> e.offset));
 
@@ -99,8 +96,7 @@ final class PartitionWindow<R> {
   private final Map<@Nullable String, Key<R>> keys = new HashMap<>();
 
   /**
-   * The keys that have got a dead letter since {@link #beginLookup}. The database query for the
-   * dead letters of newly polled records can have missed those.
+   * The keys for which a dead letter has been created since {@link #beginLookup}. After that call, the database is queried for the dead letters that affect newly polled records. The query may have missed the dead letters of these keys.
    */
   private final Set<@Nullable String> newlyParkedKeys = new HashSet<>();
 
@@ -121,7 +117,7 @@ final class PartitionWindow<R> {
     this.interrupted = interrupted;
   }
 
-  /** A value that {@code inbox_progress.finished_to} has durably reached. */
+  /** An offset that the column {@code inbox_progress.finished_to} has durably reached for this partition. */
   long checkpoint() {
     return checkpoint;
   }
@@ -131,7 +127,7 @@ final class PartitionWindow<R> {
     return position;
   }
 
-  /** The offset that may be committed: the lowest that {@code inbox_progress} has not passed. */
+  /** The offset that may be committed to Kafka. It is the lowest offset that {@code inbox_progress} has not passed. */
   long committable() {
     Entry<R> first = finished.isEmpty() ? rest.peekFirst() : finished.peekFirst();
     return first == null ? position : first.offset;
@@ -155,8 +151,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Whether a record has to stay unread until the interrupted ones have run. If it ran beside them,
-   * a second crash could blame the wrong record.
+   * Whether the record at this offset has to stay unread until the interrupted records have run. If it ran in parallel with them, a second crash could be attributed to the wrong record.
    */
   boolean isBehindInterrupted(long offset) {
     return offset >= interrupted.end()
@@ -169,8 +164,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * The offset up to which the partition's next owner has to count each attempt before it calls the
-   * handler, so that a crash counts too. This applies to the interrupted records, and to a record
+   * Returns an offset for the consumer that gets this partition next. For the records below this offset, that consumer has to count each attempt before it calls the handler, so that a crash counts as an attempt too. Such counting applies to the interrupted records, and to a record
    * that is waiting for its next attempt. Returns 0 if there is no such record.
    */
   long countedTo() {
@@ -182,7 +176,7 @@ final class PartitionWindow<R> {
         : interruptedTo;
   }
 
-  /** Notes that the dead letters of the next arrivals are about to be looked up. */
+  /** Notes that the database is about to be queried for the dead letters that affect newly polled records. */
   void beginLookup() {
     newlyParkedKeys.clear();
   }
@@ -205,7 +199,7 @@ final class PartitionWindow<R> {
     position = offset;
   }
 
-  /** Starts the lowest record that may run beside others. Returns null if there is none. */
+  /** Starts the lowest record that is ready to run ahead. Returns null if there is none. */
   @Nullable Entry<R> startReady() {
     Entry<R> entry = ready.poll();
     if (entry != null) {
@@ -215,8 +209,7 @@ final class PartitionWindow<R> {
   }
 
   /**
-   * Starts a record whose retry is due. Returns null if there is none. The lowest unfinished record
-   * is left to its turn, which counts its attempts.
+   * Starts a record whose retry is due. Returns null if there is none. This method skips the lowest unfinished record, because that record is retried in its turn, where its attempts are counted.
    */
   @Nullable Entry<R> startRetry(long now) {
     while (!retries.isEmpty() && retries.first().retryAt <= now) {
@@ -238,7 +231,7 @@ final class PartitionWindow<R> {
     return List.copyOf(keyOf(entry).predecessors);
   }
 
-  /** The record whose turn is due, or null. {@code inbox_progress} has passed all before it. */
+  /** Returns the record whose turn is due, or null. A turn is due only after {@code inbox_progress} has passed all earlier records. */
   @Nullable Entry<R> dueTurn(long now) {
     Entry<R> lowest = rest.peekFirst();
     return finished.isEmpty()
@@ -258,7 +251,7 @@ final class PartitionWindow<R> {
     return entry.equals(rest.peekFirst());
   }
 
-  /** Notes that a record has finished outside a turn. */
+  /** Notes that a record that ran ahead has finished. */
   void finish(Entry<R> entry, KeyScheduler.Outcome outcome) {
     Key<R> key = keyOf(entry);
     if (outcome == KeyScheduler.Outcome.APPLIED) {
@@ -275,7 +268,7 @@ final class PartitionWindow<R> {
    * Notes that a turn has applied or dead-lettered the lowest record, and has advanced {@code
    * inbox_progress}.
    *
-   * @param holdsKey whether it is a dead letter for which the later records of its key wait
+   * @param holdsKey whether the record is a dead letter that blocks the later records of its key
    */
   void finishTurn(Entry<R> entry, boolean holdsKey) {
     Key<R> key = keyOf(entry);
@@ -298,12 +291,12 @@ final class PartitionWindow<R> {
     }
   }
 
-  /** Makes a record that has failed, and thus its key, wait for its turn. */
+  /** Makes a failed record wait for its turn. The later records of its key wait behind it. */
   void block(Entry<R> entry) {
     entry.state = State.NEEDS_TURN;
   }
 
-  /** Like {@link #block}, but lets the record run ahead again if its turn has not come by then. */
+  /** Like {@link #block}, but lets the record run ahead again at the time {@code retryAt}, if its turn has not come by then. */
   void blockUntil(Entry<R> entry, long retryAt) {
     block(entry);
     entry.retryAt = retryAt;
@@ -316,8 +309,7 @@ final class PartitionWindow<R> {
     entry.dueAt = dueAt;
     entry.hasAttempts |= hasAttempts;
     if (entry.offset + 1 >= interrupted.end()) {
-      // The last interrupted record has run and failed without a crash, so records need not run
-      // alone any more.
+      // Interrupted records run one at a time, so that another crash can be attributed to one of them. The last of them has run and failed without a crash, so that restriction ends.
       interrupted = NO_INTERRUPTION;
     }
   }
@@ -333,17 +325,17 @@ final class PartitionWindow<R> {
     return finished.size();
   }
 
-  /** Whether nothing else happens in this partition until the finished records are passed. */
+  /** Whether this partition cannot continue until {@code inbox_progress} has passed its finished records. */
   boolean waitsForPass() {
     return !finished.isEmpty() && (rest.isEmpty() || rest.getFirst().state == State.NEEDS_TURN);
   }
 
-  /** The offset after the last passable record. */
+  /** The offset after the last record that {@code inbox_progress} may pass. */
   long passableTo() {
     return finished.getLast().offset + 1;
   }
 
-  /** The passable records that must have an inbox row. */
+  /** The records that {@code inbox_progress} may pass and that must have an inbox row. A record that the application's filter has rejected has no such row. */
   List<R> passableRows() {
     return finished.stream().filter(entry -> entry.hasRow).map(entry -> entry.record).toList();
   }

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.client.consumer.internal.Received;
 
 /**
- * A record in the {@link KeyScheduler}, with what its earlier tasks have found out. The fields need
+ * A record in the {@link KeyScheduler}, together with the results of earlier tries to process it. The fields need
  * no synchronization, because the object moves from one thread to the next only under the lock that
  * guards the scheduler. A record runs either <em>ahead</em>, while earlier records of its partition
  * may be unfinished, or in its <em>turn</em>, when they have all finished.
@@ -13,27 +13,24 @@ final class Pending {
 
   final Received record;
 
-  /** A failure that the record's next turn has to count, instead of calling the handler. */
+  /** A failure that occurred while the record ran ahead, or null. If it is set, the record's next turn counts this failure as an attempt, instead of calling the handler. */
   @Nullable HandlerFailure failure;
 
-  /** How often it has failed while it ran ahead. These failures are not stored. */
+  /** How often the record has failed while it ran ahead. These failures are not stored in the database. */
   int failuresAhead;
 
   /**
-   * How many of those failures the failure policy has answered with {@code RETRY}, as opposed to
-   * waiting for a service that is down.
+   * The number of failures in {@link #failuresAhead} for which the application's failure policy chose {@code RETRY}. It excludes the failures for which the policy chose to wait for a service that is down.
    */
   int attemptsAhead;
 
   /**
-   * Whether a turn has postponed the record. Each further attempt is then counted before the
-   * handler is called, so that a crash counts too.
+   * Whether the record has failed in a turn, and has to be retried in a later turn. Each further attempt is then counted before the handler is called, so that a crash counts as an attempt too.
    */
   boolean isRetry;
 
   /**
-   * Whether its inbox row is in a database or schema that the application's {@code MessageContext}
-   * has selected for it.
+   * Whether the record's inbox row is in a tenant's database or schema, which the application's {@code MessageContext} has selected.
    */
   boolean isOfTenant;
 
@@ -41,7 +38,7 @@ final class Pending {
     this.record = record;
   }
 
-  /** The record, which must be readable. That is true of every record that runs ahead. */
+  /** Returns the record with its decoded message. Call this method only for a record that could be decoded, which is true of every record that runs ahead. */
   Received.WithMessage readable() {
     return (Received.WithMessage) record;
   }

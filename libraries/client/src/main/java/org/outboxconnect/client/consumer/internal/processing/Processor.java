@@ -10,8 +10,7 @@ import org.outboxconnect.client.consumer.InboxConsumerException;
 import org.outboxconnect.client.consumer.internal.Stopped;
 
 /**
- * The way in which a {@link Worker} processes batches. The methods that take a batch run on the
- * worker's thread, and the others on the polling thread. The defaults suit a processor that keeps
+ * The strategy with which a {@link Worker} processes batches. A {@link Batch} holds the records of one poll of Kafka. The methods that take a batch run on the worker's thread. The other methods run on the thread that polls Kafka. The defaults suit a processor that keeps
  * no records between batches.
  */
 interface Processor {
@@ -19,7 +18,7 @@ interface Processor {
   /**
    * Processes the batch's records, and writes the progress of each partition into the batch.
    *
-   * @throws Stopped after a request to stop, or if the database has lost transactions
+   * @throws Stopped after a request to stop, or if the database has lost committed transactions in a restore or a failover
    * @throws InboxConsumerException if the consumer cannot continue
    */
   void process(Batch batch);
@@ -35,7 +34,7 @@ interface Processor {
     return false;
   }
 
-  /** How long a poll may take before the processor needs the polling thread again. */
+  /** The longest time for which a poll may block before the processor needs the polling thread again; empty if the processor sets no limit. */
   default Optional<Duration> patience() {
     return Optional.empty();
   }
@@ -43,7 +42,7 @@ interface Processor {
   /** Starts the retries that have become due. */
   default void resume() {}
 
-  /** Starts no more records of these partitions, and returns whether to call {@link #handOver}. */
+  /** Stops starting records of these partitions, which the consumer is about to give up. Returns true if the caller has to call {@link #handOver} next. */
   default boolean drain(Collection<TopicPartition> partitions) {
     return false;
   }
@@ -56,7 +55,7 @@ interface Processor {
    */
   default void handOver(Batch batch, Collection<TopicPartition> partitions, long deadline) {}
 
-  /** The partitions for which a {@link Lane} is running a task on another thread. */
+  /** The partitions whose records are being processed on a thread other than the worker's; see {@link Lane}. */
   default Set<TopicPartition> busyPartitions() {
     return Set.of();
   }
@@ -64,7 +63,7 @@ interface Processor {
   /** Drops the records of partitions that are revoked or rewound. */
   default void forget(Collection<TopicPartition> partitions) {}
 
-  /** The lanes, which call the handler on threads other than the worker's. */
+  /** Returns the processor's lanes. A {@link Lane} calls the handler on a thread other than the worker's, when keys are processed in parallel. */
   default List<Lane> lanes() {
     return List.of();
   }

@@ -27,8 +27,7 @@ import org.outboxconnect.client.internal.Backend;
 
 /**
  * Reads the dead-letter topic, and calls the handler again for the records that still have a row in
- * {@code inbox_parked}. An instance performs one such redrive, either for the application or for
- * {@link RequestedRetries}.
+ * {@code inbox_parked}. An instance performs one such redrive, which either the application starts directly, or {@link RequestedRetries} starts at an operator's request or on a schedule.
  */
 public final class Redrive {
 
@@ -55,7 +54,7 @@ public final class Redrive {
     unhandled = new Unhandled(settings);
   }
 
-  /** Redrives all dead letters. It rereads the topic for as long as that applies more records. */
+  /** Redrives all dead letters. While dead letters remain, this method reads the topic again, until one pass over the topic resolves none of them. */
   public RedriveResult run() {
     try {
       return run(record -> true, () -> database.query(tables -> tables.parked().count()));
@@ -64,7 +63,7 @@ public final class Redrive {
     }
   }
 
-  /** Redrives the selected records. {@code remaining} returns how many of them still have a row. */
+  /** Redrives the selected records. {@code remaining} returns how many of them still have a row in {@code inbox_parked}. */
   RedriveResult run(Predicate<Received> selected, LongSupplier remaining) {
     long left = remaining.getAsLong();
     for (int before = -1; left > 0 && applied + duplicates > before; ) {
@@ -123,8 +122,7 @@ public final class Redrive {
     }
     List<Received.WithMessage> rejected = new ArrayList<>();
     List<Received.WithMessage> accepted = unhandled.select(List.of(readable), rejected);
-    // Check the record's row in inbox_parked in a separate transaction. In the handler's
-    // transaction, this query would fix the snapshot before the handler runs.
+    // Check the record's row in inbox_parked in a separate transaction. If this query ran in the handler's transaction, that transaction would take its snapshot before the handler runs.
     if (database.query(tables -> lockIfNext(tables, record)).isEmpty()) {
       return Outcome.SKIPPED;
     }
@@ -138,10 +136,9 @@ public final class Redrive {
               }
               return result;
             });
-    if (settings.context()
-        != null) { // Delete the row in a separate transaction, because the application's
-      // MessageContext may have directed the handler's transaction to a tenant's
-      // database.
+    if (settings.context() != null) {
+      // Delete the row in a separate transaction, because the application's MessageContext may have
+      // directed the handler's transaction to a tenant's database.
       database.execute(tables -> deleteRow(tables, record));
     }
     rejected.forEach(unhandled::report);
@@ -156,8 +153,7 @@ public final class Redrive {
   }
 
   /**
-   * Locks the record's row and returns its position. Empty if the record has no row, or has to wait
-   * for an earlier one of its key.
+   * Locks the record's row in {@code inbox_parked}, and returns the row's position. The result is empty if the record has no row, or has to wait for an earlier dead letter of its key.
    */
   private Optional<RecordPosition> lockIfNext(Tables tables, Received record) throws SQLException {
     Optional<RecordPosition> row = tables.parked().lock(record);
@@ -173,7 +169,7 @@ public final class Redrive {
   private Outcome effect(Connection connection, List<Received.WithMessage> accepted)
       throws SQLException, HandlerFailure {
     int count = transactions.apply(connection, accepted, Effects.BeforeHandler.NOTHING);
-    // Make the commit durable again, because the handler may have set synchronous_commit off.
+    // Make sure that the commit waits until it is flushed to disk, because the handler may have set synchronous_commit off.
     Backend.of(connection).requireDurableCommit();
     return count > 0 ? Outcome.APPLIED : Outcome.DUPLICATE;
   }

@@ -18,7 +18,7 @@ abstract sealed class Regroup extends Stopped {
     private static final long serialVersionUID = 1L;
   }
 
-  /** The transaction has met a deadlock or a serialization failure. */
+  /** The transaction has failed with a deadlock or a serialization failure. */
   static final class Conflicted extends Regroup {
     private static final long serialVersionUID = 1L;
   }

@@ -18,7 +18,7 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
 
   sealed interface Decision {}
 
-  /** The record is already dead-lettered; only its offset advances. */
+  /** Skip the record, because it is already a dead letter. Only the partition's offset advances. */
   record Skip() implements Decision {}
 
   /** Call the handler after the backoff, which is zero for the first attempt. */
@@ -56,9 +56,9 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   }
 
   /**
-   * Whether a transaction runs again without counting an attempt.
+   * Whether a failure is transient. After a transient failure, the transaction is retried, and the failure does not count as an attempt of the record.
    *
-   * @param counts the failures of this transaction, including this one
+   * @param counts the consecutive failures of the transaction, including {@code failure}
    */
   static boolean isTransient(Exception failure, FailureCounts counts) {
     if (failure.getCause() instanceof HandlerClock.HandlerTimeoutException) {
@@ -77,15 +77,14 @@ record RetryPolicy(int maxAttempts, Backoff backoff) {
   /**
    * Whether the connection broke in the handler, or the handler exceeded a limit of its database
    * session, such as the number of locks. Such a failure is treated as transient only a few times.
-   * If it happens every time, the handler is the cause, because in an outage, connections break
-   * before the handler gets them.
+   * If the failure happens every time, the handler must be its cause. A database outage would look different, because the connections would fail before the handler gets them.
    */
   private static boolean isBreak(Exception failure) {
     return failure instanceof HandlerFailure handler
         && (handler.isConnectionBroken() || SqlStates.isLimitOfSession(failure));
   }
 
-  /** The consecutive failures of one transaction. */
+  /** Counts the consecutive failures of one transaction. {@code breaks} counts the failures that match {@link RetryPolicy#isBreak}, and {@code conflicts} counts deadlocks and serialization failures. */
   record FailureCounts(int total, int breaks, int conflicts) {
     static final FailureCounts NONE = new FailureCounts(0, 0, 0);
 

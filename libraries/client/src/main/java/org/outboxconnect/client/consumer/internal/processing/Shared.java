@@ -4,7 +4,7 @@ import org.outboxconnect.client.consumer.internal.Settings;
 import org.outboxconnect.client.consumer.internal.tables.ConsumerTables;
 import org.outboxconnect.client.internal.DuplicateRuns;
 
-/** What all threads of one consumer share. Each part is thread-safe. */
+/** The objects that all threads of one consumer share. Each of these objects is thread-safe. */
 record Shared(
     Settings settings,
     ConsumerTables tables,

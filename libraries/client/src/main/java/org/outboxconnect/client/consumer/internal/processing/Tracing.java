@@ -26,13 +26,13 @@ public final class Tracing {
 
   private final Supplier<OpenTelemetry> source;
 
-  /** Creates the tracing. The source is called once per transaction. */
+  /** Creates an instance that gets its {@link OpenTelemetry} from {@code source}, once per transaction. */
   public Tracing(Supplier<OpenTelemetry> source) {
     this.source = source;
   }
 
   /**
-   * Uses {@code GlobalOpenTelemetry} once it is set. It never calls {@code get()} before that,
+   * Creates an instance that uses {@code GlobalOpenTelemetry} as soon as the application has set it. The instance never calls {@code GlobalOpenTelemetry.get()} before that,
    * because such a call would make the application's later {@code set()} fail.
    */
   public static Tracing global() {
@@ -54,8 +54,7 @@ public final class Tracing {
   }
 
   /**
-   * Wraps the handler in spans. It looks for a tracer once per transaction, and calls {@code
-   * otherwise} if there is none.
+   * Wraps the handler so that each message is handled in a span. The wrapper looks for a tracer once per transaction. If there is no tracer, the wrapper calls the fallback handler {@code otherwise} instead.
    */
   @SuppressWarnings(
       "try") // The try block does not use the scope variable, which exists only to be closed.

@@ -3,11 +3,9 @@ package org.outboxconnect.client.consumer.internal.processing;
 import java.time.Duration;
 
 /**
- * Chooses how many records share a transaction, so that its handler calls take about 100 ms. A
- * longer transaction holds the handler's locks for longer, and deadlocks with other consumers.
+ * Chooses how many records share a transaction, so that its handler calls take about 100 ms. A longer transaction would hold the handler's locks for longer, and could deadlock with other consumers.
  *
- * <p>Duplicates and filtered records cost no call, so a transaction can have more records than
- * calls. Not thread-safe.
+ * <p>The handler is not called for duplicates, or for records that the application's filter rejects. So a transaction can have more records than handler calls. Not thread-safe.
  */
 final class TransactionSize {
 
@@ -19,7 +17,7 @@ final class TransactionSize {
    */
   private static final int MAX_GROWTH = 4;
 
-  /** The factor by which a transaction may have more calls than were planned. */
+  /** The factor by which a transaction may exceed the planned number of handler calls. */
   private static final int TOLERANCE = 2;
 
   private static final int MAX_RECORDS = 1 << 20;

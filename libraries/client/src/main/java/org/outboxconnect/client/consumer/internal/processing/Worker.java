@@ -16,8 +16,7 @@ import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.deadletters.DeadLetterTopic;
 
 /**
- * The thread that uses the database and processes one batch at a time. It calls the handler itself,
- * unless keys run in parallel. The polling thread calls these methods.
+ * Runs the thread of an inbox consumer that uses the database and processes one batch at a time. A {@link Batch} holds the records of one poll of Kafka. The worker's thread calls the application's handler itself, unless the records of different keys are processed in parallel by a thread pool. The methods of this class are called by the thread that polls Kafka.
  */
 public final class Worker implements AutoCloseable {
 
@@ -55,17 +54,16 @@ public final class Worker implements AutoCloseable {
     return created;
   }
 
-  /** Starts a batch. The previous one must have ended. */
+  /** Starts a batch. The previous batch must have ended. */
   public void start(Batch batch) {
     stop.reset();
     executor.execute(() -> run(batch, () -> processor.process(batch)));
   }
 
   /**
-   * Starts no more records of these partitions. If records of earlier batches can still be running,
-   * it returns a batch that ends after them, and that has the final offsets.
+   * Prepares to give up these partitions, and starts no more of their records. If records of earlier batches can still be running, this method returns an extra batch without records. That batch ends when the running records have ended, and then holds the final offsets of the partitions.
    *
-   * @param patience how long that batch waits for them; it then leaves them unfinished
+   * @param patience how long the extra batch waits for the running records. After that time, it ends and leaves them unfinished
    */
   public Optional<Batch> handOver(Collection<TopicPartition> partitions, Duration patience) {
     long deadline = System.nanoTime() + patience.toNanos();
@@ -81,7 +79,7 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * The partitions whose records of earlier batches are still running. This includes partitions
+   * The partitions for which records from earlier batches are still being processed. This includes partitions
    * that the consumer has lost in a rebalance.
    */
   public Set<TopicPartition> busyPartitions() {
@@ -102,7 +100,7 @@ public final class Worker implements AutoCloseable {
     }
   }
 
-  /** Asks the batch to end after its open transaction. */
+  /** Asks the current batch to end once its open transaction has ended. */
   public void stop() {
     stop.request();
   }
@@ -136,7 +134,7 @@ public final class Worker implements AutoCloseable {
     databases().forEach(ConsumerDatabase::abort);
   }
 
-  /** Reports a handler that is slow, ends one that has timed out, and starts due retries. */
+  /** Logs the handler calls that are slow, ends the calls that have timed out, and starts the retries that are due. */
   public void watch() {
     databases().forEach(each -> each.clock().watch(each::cancel, each::abort));
     processor.resume();
@@ -162,25 +160,24 @@ public final class Worker implements AutoCloseable {
     return processor.wantsBatch();
   }
 
-  /** How long a poll may take, if the worker has records of earlier batches. */
+  /** The longest time for which the next poll may block. It is empty, which means that the worker sets no limit, unless the worker is still processing records of earlier batches. */
   public Optional<Duration> patience() {
     return processor.patience();
   }
 
   /**
-   * Supplies the end of a partition's log, so that {@link Outages} knows which records were delayed
-   * while the handler waited for a dependency, that is, a service that was down.
+   * Passes a partition's end offset to {@link Outages}. That class uses the offset to know which records were delayed while the handler waited for a service that was down.
    */
   public void noteLogEnd(TopicPartition partition, LongSupplier end) {
     shared.outages().noteLogEnd(partition, end);
   }
 
-  /** The partitions for which {@link #noteLogEnd} has an effect. */
+  /** The partitions in which the handler has failed because a service was down, and has not succeeded since. {@link #noteLogEnd} has an effect only for these partitions. */
   public Set<TopicPartition> partitionsWithOutage() {
     return shared.outages().partitions();
   }
 
-  /** The partitions that wait for a dependency. Any thread may call this. */
+  /** The partitions that are waiting for a service that the handler needs. Any thread may call this. */
   public Set<String> waitingPartitions() {
     return shared.outages().waiting();
   }
@@ -192,7 +189,7 @@ public final class Worker implements AutoCloseable {
     shared.pauses().forget(partitions);
   }
 
-  /** Whether the caller is one of the handler's threads. */
+  /** Whether the current thread is the worker's thread, or a pool thread that calls the handler. */
   public boolean isCurrentThread() {
     Thread current = Thread.currentThread();
     return current == thread || processor.lanes().stream().anyMatch(lane -> current == lane.thread);

@@ -41,7 +41,7 @@ final class KafkaFacts {
     this.broker = brokerSettings();
   }
 
-  /** How long a topic keeps its records. */
+  /** Reads the settings that decide how long a topic keeps its records. */
   TopicSettings settings(String topic) {
     return TopicSettings.of(
         settings(ConfigResource.Type.TOPIC, topic),
@@ -108,7 +108,8 @@ final class KafkaFacts {
     Map<TopicPartition, Long> committed = new HashMap<>();
     found.forEach(
         (partition, offset) -> {
-          if (offset != null) { // null if nothing was committed
+          // The offset is null if the group has committed nothing for the partition.
+          if (offset != null) {
             committed.put(partition, offset.offset());
           }
         });

@@ -5,7 +5,7 @@ import java.time.format.DateTimeParseException;
 import java.util.Locale;
 
 /**
- * A parsed {@code auto.offset.reset}.
+ * The parsed value of the Kafka consumer setting {@code auto.offset.reset}.
  *
  * @param everything whether a group without offsets starts at the first record of the log
  * @param reach if {@code everything} is false, the maximum age of the existing records that such a

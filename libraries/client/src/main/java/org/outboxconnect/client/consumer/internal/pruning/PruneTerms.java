@@ -3,7 +3,7 @@ package org.outboxconnect.client.consumer.internal.pruning;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The settings of a pruner that decide whether pruning is safe. */
+/** The settings of an {@code InboxPruner} that decide whether old inbox rows can be deleted safely. */
 public record PruneTerms(
     Duration keep, Duration margin, boolean offsetsSetBackAccepted, boolean offsetsExpireAccepted) {
 

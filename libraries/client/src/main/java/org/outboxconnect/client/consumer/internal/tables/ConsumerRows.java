@@ -10,11 +10,9 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.sql.internal.Table;
 
 /**
- * Names and keys of one consumer's rows.
+ * Supplies the table names and key values with which SQL statements find the rows of one consumer.
  *
- * @param run a random number that identifies this run of the consumer in {@code inbox_progress}. On
- *     PostgreSQL it is the first half of the UUID in column {@code run}. The second half is the
- *     {@link ProgressTable#fingerprint} of the batch's first message in that partition
+ * @param run a random number that is chosen each time the consumer starts. It shows which start of the consumer has written a partition's row in {@code inbox_progress}. On PostgreSQL, it is the first half of the UUID in the column {@code run}. The second half is the {@link ProgressTable#fingerprint}, a digest of the message ID, of the partition's first record in the polled batch
  */
 record ConsumerRows(String consumer, InboxSchema schema, KeyPolicy policy, long run) {
 

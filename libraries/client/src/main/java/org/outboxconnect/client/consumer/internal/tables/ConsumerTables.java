@@ -9,14 +9,14 @@ import org.outboxconnect.client.internal.InboxSchema;
 import org.outboxconnect.client.internal.StandardBackend;
 
 /**
- * Gives access to the rows of one consumer or redrive, and is the only way to reach them. Callers
+ * Gives one consumer or redrive access to its rows in the tables {@code inbox_progress}, {@code inbox_attempt} and {@code inbox_parked}. This class is the only way to reach those rows. Callers
  * supply the transaction.
  */
 public final class ConsumerTables {
 
   private final ConsumerRows rows;
 
-  /** The tables in the transaction of one connection. */
+  /** The accessors for the tables. All of them run their statements in the open transaction of {@code connection}. */
   public record Tables(
       Connection connection,
       ProgressTable progress,
@@ -25,14 +25,13 @@ public final class ConsumerTables {
       RetryRequests retries) {}
 
   /**
-   * Creates the accessor for one run of a consumer or redrive, with a random number that identifies
-   * the run. It creates nothing in the database.
+   * Creates an instance when a consumer or redrive starts. The instance gets a random number, which distinguishes this start from other starts of the same consumer. Nothing is created in the database.
    */
   public ConsumerTables(String consumer, InboxSchema schema, KeyPolicy policy) {
     rows = new ConsumerRows(consumer, schema, policy, UUID.randomUUID().getMostSignificantBits());
   }
 
-  /** The tables for this connection's database. */
+  /** Returns accessors that use this connection, and the SQL dialect of its database. */
   public Tables on(Connection connection) throws SQLException {
     if (Backend.of(connection) instanceof StandardBackend standard) {
       return new Tables(

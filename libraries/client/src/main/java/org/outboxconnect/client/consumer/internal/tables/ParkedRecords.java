@@ -13,7 +13,7 @@ import org.outboxconnect.client.consumer.RecordPosition;
 import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Received;
 
-/** The dead letters that affect one batch. Not thread-safe. */
+/** The dead letters that affect one batch of polled records. A dead letter affects the batch if it is one of the batch's records, or if it blocks the key of such a record. Not thread-safe. */
 public final class ParkedRecords {
 
   private final KeyPolicy policy;
@@ -32,7 +32,7 @@ public final class ParkedRecords {
     addKey(record.position(), record.key());
   }
 
-  /** Adds a record of the batch that was dead-lettered at an earlier delivery. */
+  /** Adds a record that Kafka has redelivered in this batch, and that is already a dead letter. */
   void addRedelivered(DeadLetter letter) {
     positions.add(letter.record().position());
     redelivered.add(letter);
@@ -53,12 +53,12 @@ public final class ParkedRecords {
     return positions.isEmpty() && byKey.isEmpty();
   }
 
-  /** The records of the batch that an earlier delivery dead-lettered. */
+  /** The records that Kafka has redelivered in this batch, and that were already dead letters. */
   public List<DeadLetter> redelivered() {
     return redelivered;
   }
 
-  /** Whether this very record is a dead letter. */
+  /** Whether the record itself is a dead letter, as opposed to another record of its key. */
   public boolean contains(Received record) {
     return !positions.isEmpty() && positions.contains(record.position());
   }

@@ -20,7 +20,7 @@ import org.outboxconnect.client.consumer.internal.DeadLetter;
 import org.outboxconnect.client.consumer.internal.Range;
 import org.outboxconnect.client.consumer.internal.Received;
 
-/** Table {@code inbox_parked}: the dead letters that have not been redriven. */
+/** Gives access to the table {@code inbox_parked}, which lists the unresolved dead letters. */
 public abstract class ParkedTable {
 
   final ConsumerRows rows;
@@ -50,15 +50,13 @@ public abstract class ParkedTable {
 
   /**
    * Moves the rows of a deleted topic to negative offsets, because the recreated topic reuses their
-   * offsets. It moves the row at this position, the rows at higher offsets, and the rows that were
-   * dead-lettered before it.
+   * offsets. This method moves the row at the position {@code stale}, the partition's rows at higher offsets, and the partition's rows that were dead-lettered before the stale row.
    */
   abstract void move(RecordPosition stale) throws SQLException;
 
   /**
    * Finds out which of these records are already dead letters, and which of their keys have a dead
-   * letter. A row that has the offset of one of the records, but belongs to another message, was
-   * left by a deleted topic. It is moved out of the way with {@link #move}.
+   * letter. A row that has the offset of one of the records, but belongs to another message, was written before the topic was deleted and recreated. {@link #move} gives such a row a negative offset.
    */
   public ParkedRecords find(List<Received> records, Map<TopicPartition, Range> ranges)
       throws SQLException {
@@ -99,13 +97,13 @@ public abstract class ParkedTable {
   /** Locks the record's row until the transaction ends, and returns the row's position. */
   public abstract Optional<RecordPosition> lock(Received record) throws SQLException;
 
-  /** Whether the record's key has a row that precedes this one. */
+  /** Whether the record's key has an earlier dead letter than the one at the position {@code row}. */
   public abstract boolean hasEarlier(Received record, RecordPosition row) throws SQLException;
 
   /** Deletes a row that {@link #lock} returned. */
   public abstract void delete(RecordPosition row) throws SQLException;
 
-  /** Counts a failed redrive. */
+  /** Counts a failed redrive as another attempt of the row's record, and stores the error. */
   public abstract void fail(RecordPosition row, String error) throws SQLException;
 
   /** The number of this consumer's rows. */

@@ -9,7 +9,7 @@ import org.outboxconnect.contract.internal.Queries;
 
 /**
  * {@link AttemptTable} on PostgreSQL. Column {@code topic} holds {@code <topic>/<message id>},
- * because a recreated topic has other messages at the same offsets.
+ * instead of only the topic's name. The message ID is needed because a topic that was deleted and recreated has other messages at the same offsets.
  */
 record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements AttemptTable {
 
@@ -39,7 +39,7 @@ record PostgresAttemptTable(PostgresSql sql, ConsumerRows rows) implements Attem
         SET error = excluded.error, last_at = excluded.last_at
       RETURNING attempts""";
 
-  // Takes back one attempt, and deletes the row if that was the only one.
+  // Subtracts one attempt from the count, and deletes the row if that was the only attempt.
   private static final String CANCEL =
       """
       WITH single AS (

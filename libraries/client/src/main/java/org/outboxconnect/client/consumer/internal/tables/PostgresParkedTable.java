@@ -32,9 +32,7 @@ final class PostgresParkedTable extends ParkedTable {
           .formatted(MovedOffsets.GENERATION, MovedOffsets.FIRST_GENERATION);
 
   /**
-   * A WITH clause that finds the first row of each given topic and key in each partition, with one
-   * index lookup for each. It uses range conditions and ORDER BY to force that plan. With equality
-   * conditions, the planner would choose a sequential scan if one key fills the table.
+   * A WITH clause that takes pairs of a topic and a key, and finds the first row of each pair in each partition. It needs one index lookup for each row that it finds, and uses range conditions and ORDER BY to force that plan. With equality conditions, the planner would choose a sequential scan if most rows of the table have the same key.
    */
   private static final String WITH_FIRSTS =
       """
@@ -52,7 +50,7 @@ final class PostgresParkedTable extends ParkedTable {
       """;
 
   /**
-   * Finds the first row of each key, and all rows in the batch's ranges. {@code OFFSET 0} forces a
+   * Finds the first row of each key, and all rows in the offset ranges of a batch of polled records. {@code OFFSET 0} forces a
    * primary key lookup for each range. Without it, the planner would turn the subquery into a join,
    * which would read all rows of each Kafka partition.
    */
@@ -82,9 +80,7 @@ final class PostgresParkedTable extends ParkedTable {
       " WHERE consumer = ? AND topic = ? AND partition = ? AND record_offset = ?";
 
   /**
-   * Locks a record's row. It matches the message ID too, because a recreated topic has other
-   * records at the same offsets. Each recreation of the topic can move rows to another range of
-   * negative offsets, called a generation, so the statement looks in all of these ranges; see
+   * Locks a record's row. The statement matches the message ID as well as the offset, because a recreated topic has other records at the same offsets. Each time a topic is recreated, the rows of the deleted topic can be moved to a new range of negative offsets, called a generation. The statement therefore also looks in all of these ranges; see
    * {@link MovedOffsets}.
    */
   private static final String LOCK =
@@ -202,7 +198,7 @@ final class PostgresParkedTable extends ParkedTable {
     return sql.query(COUNT, row -> row.getLong(1), rows.consumer()).get(0);
   }
 
-  /** The three parameters of {@link #WITH_FIRSTS}. */
+  /** Returns the three parameters of {@link #WITH_FIRSTS}: the consumer's name, an array of topics and an array of keys. */
   private List<?> keys(List<Received> records) {
     List<ParkedRecords.Key> keys =
         records.stream().map(ParkedRecords.Key::of).flatMap(Optional::stream).distinct().toList();
