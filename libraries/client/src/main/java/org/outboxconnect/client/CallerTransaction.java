@@ -24,12 +24,12 @@ final class CallerTransaction {
    * Refuses a connection that cannot write in a transaction. It asks only the driver, so nothing is
    * sent to the server.
    *
-   * @param what the call, as in "append 3 events"
+   * @param what describes the operation for error messages, for example "append 3 events"
    */
   static void require(Connection connection, String what) throws SQLException {
     requireTransaction(connection, what);
     if (!Backend.of(connection).abortsTransactions()) {
-      // Skip the remaining checks outside PostgreSQL. MySQL's driver would query the server for
+      // Skip the remaining checks on databases other than PostgreSQL. MySQL's driver would query the server for
       // isReadOnly, and a read-only server refuses the insert anyway.
       return;
     }

@@ -7,8 +7,7 @@ import java.util.UUID;
  * The outbox already contains an event with this ID. The transaction is aborted; the caller must
  * roll back.
  *
- * <p>This is detected only while the earlier row exists: in mode {@link OutboxMode#RETAINED}, until
- * housekeeping removes it. Consumers detect duplicates in any case.
+ * <p>The outbox detects a duplicate ID only while the row of the earlier event exists. In mode {@link OutboxMode#RETAINED}, that row exists until housekeeping removes it. Consumers detect duplicates whether or not the row still exists.
  */
 public final class DuplicateEventException extends OutboxException {
 
@@ -21,7 +20,7 @@ public final class DuplicateEventException extends OutboxException {
     this.eventId = eventId;
   }
 
-  /** The id that was written before. */
+  /** Returns the event ID that the outbox already contains. */
   public UUID eventId() {
     return eventId;
   }

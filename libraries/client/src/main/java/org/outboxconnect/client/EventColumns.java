@@ -44,7 +44,7 @@ final class EventColumns {
   /**
    * Checks all events, and only then uploads the large payloads.
    *
-   * @param trace the call's trace context, for the events that have none
+   * @param trace the caller's trace context, which is added to the events that have no trace context of their own
    */
   static EventColumns of(
       List<OutboxEvent> events, EventRules rules, PayloadRules payloads, TraceContext trace) {
@@ -115,10 +115,7 @@ final class EventColumns {
   }
 
   /**
-   * Returns the text of column {@code payload} for this value: the value itself, or, if the event
-   * has an explicit topic, an {@link Envelope} that wraps the value together with that topic. An
-   * explicit topic is a topic that the event names itself, instead of getting it from its aggregate
-   * type.
+   * Returns the text to store in the column {@code payload}. That is normally the given value itself. An event can also have an <i>explicit topic</i>, which it names itself instead of getting its topic from its aggregate type. For such an event, the text is an {@link Envelope} that wraps the value together with that topic.
    */
   static String stored(OutboxEvent event, String value) {
     return event.topic().isEmpty()
@@ -127,12 +124,12 @@ final class EventColumns {
             .toJson();
   }
 
-  /** The explicit topic of each event, or null. */
+  /** Returns the explicit topic of each event, with null for an event that has none. */
   List<@Nullable String> topics() {
     return Arrays.asList(topics);
   }
 
-  /** The index of the first binary event or tombstone, or {@link OutboxException#NO_EVENT}. */
+  /** Returns the index of the first event that has a binary payload or is a tombstone. Returns {@link OutboxException#NO_EVENT} if all payloads are JSON. */
   int firstBinary() {
     return firstBinary;
   }
@@ -147,8 +144,7 @@ final class EventColumns {
   }
 
   /**
-   * The arguments of PostgreSQL's write function. The headers of an event with an explicit topic
-   * get an extra member, which makes the function check that topic. See {@link
+   * Returns the arguments for the write function in PostgreSQL. If an event has an explicit topic, the JSON object of its headers gets an extra member that names the topic. That member makes the function check whether the topic is allowed. See {@link
    * Envelope#TOPIC_MEMBER}.
    */
   List<String[]> arguments() {
@@ -162,7 +158,7 @@ final class EventColumns {
     return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, given);
   }
 
-  /** The columns as they are stored. */
+  /** Returns the columns as the table stores them, without the extra member that {@link #arguments} adds to the headers. */
   List<String[]> arrays() {
     return List.of(ids, aggregateTypes, aggregateIds, eventTypes, payloads, headers);
   }
@@ -181,7 +177,7 @@ final class EventColumns {
         .toList();
   }
 
-  /** The arguments of the statement that locks the aggregates. */
+  /** Returns the aggregate types and the aggregate IDs, as arguments for the statement that locks the events' aggregates. */
   List<String[]> aggregates() {
     return List.of(aggregateTypes, aggregateIds);
   }

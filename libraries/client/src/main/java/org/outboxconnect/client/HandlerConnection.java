@@ -9,10 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guards the connection that is given to a handler, the application's code that applies a consumed
- * message, so that the handler cannot end the transaction. While a handler runs, the inbox has
- * already recorded messages whose effects are not written yet. A commit by the handler would store
- * those records without the effects.
+ * Wraps a connection so that a <i>handler</i> cannot end its transaction. A handler is the application's code that applies a consumed message. When the handler starts, the transaction has already inserted the messages' inbox rows. If the handler committed early, those messages would count as applied although their changes are not all written.
  */
 final class HandlerConnection implements InvocationHandler {
 
@@ -27,9 +24,9 @@ final class HandlerConnection implements InvocationHandler {
   }
 
   /**
-   * Guards the connection.
+   * Returns a wrapper of the connection that rejects every call which would end the transaction.
    *
-   * @param what the call, as in "apply 3 messages"
+   * @param what describes the operation for error messages, for example "apply 3 messages"
    */
   static Connection of(Connection connection, String what) {
     return (Connection)
@@ -39,7 +36,7 @@ final class HandlerConnection implements InvocationHandler {
             new HandlerConnection(connection, what));
   }
 
-  /** The connection without this guard. */
+  /** Returns the connection inside the wrapper, or the given connection if it is not wrapped. */
   static Connection unguarded(Connection connection) {
     return Proxy.isProxyClass(connection.getClass())
             && Proxy.getInvocationHandler(connection) instanceof HandlerConnection guard

@@ -10,9 +10,7 @@ import org.outboxconnect.client.internal.jdbc.TransactionStatus;
 import org.outboxconnect.sql.SqlDialect.TransactionMark;
 
 /**
- * Sets a savepoint around the work of recording messages in the inbox and applying them with the
- * application's handler, so that a failure leaves nothing behind, whatever the caller does with the
- * exception.
+ * Sets a savepoint around the work that records messages in the inbox and applies them with the application's handler. A failure rolls back to the savepoint. The failed work therefore leaves nothing behind, even if the caller catches the exception and commits.
  */
 final class HandlerScope {
 
@@ -25,9 +23,9 @@ final class HandlerScope {
   }
 
   /**
-   * Runs the body. When this returns normally, the transaction can be committed.
+   * Runs the body inside a savepoint. When this method returns normally, the transaction can be committed.
    *
-   * @param what the call, as in "apply 3 messages"
+   * @param what describes the operation for error messages, for example "apply 3 messages"
    */
   static <T, X extends Exception> T run(Connection connection, String what, Body<T, X> body)
       throws SQLException, X {
@@ -45,9 +43,7 @@ final class HandlerScope {
   }
 
   /**
-   * Calls the handler with a guarded connection. It throws if the transaction has ended inside the
-   * handler. Outside PostgreSQL, a deadlock or a failed append ends the transaction even if the
-   * handler catches the exception, and whatever the handler writes afterwards must not commit.
+   * Calls the handler with a {@link HandlerConnection}, which rejects commits and rollbacks. This method throws if the transaction has nevertheless ended inside the handler. On databases other than PostgreSQL, a deadlock or a failed append to the outbox ends the transaction, even if the handler catches the exception. Whatever the handler writes afterwards must not commit.
    */
   static <X extends Exception> void handle(Connection connection, String what, Handler<X> handler)
       throws SQLException, X {
@@ -80,8 +76,7 @@ final class HandlerScope {
   }
 
   /**
-   * Releases the savepoint. That makes the server report an aborted or ended transaction, which the
-   * driver may miss.
+   * Releases the savepoint. The release also serves as a check: the server rejects it if the transaction is aborted or has ended, which the driver may not have noticed.
    */
   private void release(ManagedSavepoint savepoint) throws SQLException {
     try {
@@ -134,7 +129,7 @@ final class HandlerScope {
         cause);
   }
 
-  /** What runs between savepoint and release. */
+  /** The work that runs after the savepoint is set and before it is released. */
   @FunctionalInterface
   interface Body<T, X extends Exception> {
     T run() throws SQLException, X;

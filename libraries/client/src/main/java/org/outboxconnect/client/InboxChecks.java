@@ -20,7 +20,7 @@ import org.outboxconnect.client.internal.InboxSchema;
  */
 final class InboxChecks {
 
-  /** An SQL expression that differs between servers, databases, schemas and table rewrites. */
+  /** An SQL expression that identifies the inbox table. Its value differs between servers, databases and schemas, and changes when the table is rewritten. It is the key by which this class remembers the tables that it has checked. */
   private static final String TABLE_IDENTITY =
       """
       pg_catalog.concat_ws(' ', pg_catalog.pg_postmaster_start_time(), pg_catalog.current_database(),
@@ -38,8 +38,7 @@ final class InboxChecks {
     this.schema = schema;
   }
 
-  /**
-   * A statement in two forms. Both return two columns: {@link #TABLE_IDENTITY}, and whether the
+  /** A statement that records messages in the inbox, in two forms. Both return two columns: {@link #TABLE_IDENTITY}, and whether the
    * statement found the table free of defects. The {@code checking} form inspects the table, which
    * saves the round trip of a separate check. The {@code plain} form inspects nothing, and always
    * returns false in the second column.
@@ -55,7 +54,7 @@ final class InboxChecks {
 
   /**
    * Returns the checking form if no table has been checked in the current {@link #INTERVAL}.
-   * Returns the plain form if one has.
+   * Otherwise, returns the plain form.
    */
   String choose(Sql sql) {
     long now = System.nanoTime();
@@ -81,8 +80,7 @@ final class InboxChecks {
   }
 
   /**
-   * Checks the table for defects. If it has one, this aborts the transaction and throws, so that
-   * the inbox row cannot be committed although its message has not been applied.
+   * Checks the table for defects. If there is a defect, this method aborts the transaction and throws. Without the abort, the caller could commit the inbox row of a message that it has not applied.
    */
   void check(Connection connection, String what) throws SQLException {
     Optional<InboxDefect> defect = Backend.of(connection).findDefect(schema);
@@ -96,7 +94,7 @@ final class InboxChecks {
     }
   }
 
-  /** Throws if the insert failed because of a defect. */
+  /** Throws if the SQLSTATE of a failed insert into the inbox shows a defect of the table. */
   static void refuseIfDefect(SQLException e, String what) {
     switch (String.valueOf(e.getSQLState())) {
       // No unique index matches the insert's ON CONFLICT clause, or the matching constraint is

@@ -6,18 +6,15 @@ import java.util.UUID;
 /**
  * Applies one message, in the transaction that also records it in the inbox.
  *
- * @param <X> what the handler may throw; inferred for a lambda
+ * @param <X> the exception that the handler may throw. For a lambda, the compiler infers it
  */
 @FunctionalInterface
 public interface InboxHandler<X extends Exception> {
 
   /**
-   * Writes the effect of the message on this connection, and neither commits, rolls back nor closes
-   * it.
+   * Writes the effect of the message on the given connection. The handler must not commit, roll back or close the connection.
    *
-   * <p>What happens outside of this database isn't undone by a rollback and may happen again when
-   * the message is delivered again. Give such calls the message's id as their idempotency key, so
-   * that the other side detects a duplicate.
+   * <p>A rollback does not undo the handler's calls to other systems, and the handler may repeat those calls when the message is redelivered. Pass the message's ID to such a call as its idempotency key, so that the other system can detect the duplicate.
    *
    * @param messageId id of the message, the same at each delivery
    * @throws X if the message can't be applied: the effect and the message's inbox row are rolled

@@ -32,8 +32,7 @@ record JdbcTransaction(OutboxWriter writer, ConnectionSource connections)
   public void preventCommit() throws SQLException {
     Connection connection = connections.get();
     if (HandlerConnection.unguarded(connection) != connection) {
-      // This connection belongs to an inbox handler. The inbox notices the rollback, and counts a
-      // failed attempt to apply the message.
+      // The record was sent by an inbox handler, the application's code that applies a consumed message. Only roll back, and leave the connection open. The inbox notices the rollback, and counts it as a failed attempt to apply that message.
       SqlRefusal.rollBack(connection);
     } else if (!connection.isClosed()
         && !connection.getAutoCommit()

@@ -42,8 +42,7 @@ record LargePayloads(PayloadStore store, int thresholdBytes, int maxBytes) {
   }
 
   /**
-   * Returns the event as it will be published, but with an empty payload. The reference to the
-   * uploaded payload takes that place later.
+   * Returns the event as it will be published, but with an empty payload. After the upload, the caller replaces the empty payload with the reference to the uploaded payload.
    */
   static OutboxEvent placeholder(OutboxEvent event) {
     Map<String, String> headers = new LinkedHashMap<>(event.headers());

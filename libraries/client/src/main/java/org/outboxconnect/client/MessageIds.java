@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.util.UUID;
 
-/** Maps the IDs of other outboxes, such as the values of a {@code bigserial}, to inbox UUIDs. */
+/** Converts event IDs that are not UUIDs into the UUIDs that the {@link Inbox} needs. Such IDs come from other outbox implementations, for example from a {@code bigserial} column. */
 public final class MessageIds {
 
   private MessageIds() {}

@@ -7,7 +7,7 @@ import org.outboxconnect.client.internal.jdbc.OneTableSql;
 import org.outboxconnect.client.internal.jdbc.TableName;
 
 /**
- * Explains a failed write in the terms of the one-table setup, which has no migrations or roles.
+ * Turns a failed write into an exception whose advice fits the one-table setup. The advice for a full installation would not fit, because the one-table setup has no migrations or group roles.
  */
 final class OneTableRefusal {
 
@@ -16,9 +16,9 @@ final class OneTableRefusal {
   private OneTableRefusal() {}
 
   /**
-   * Returns the exception to throw instead of the driver's.
+   * Returns the exception that the writer throws in place of the JDBC driver's exception.
    *
-   * @throws SQLException as {@link ServerRefusal#explain(SQLException, Call)} does
+   * @throws SQLException with the same SQLSTATE, if there is nothing to add to the server's error; see {@link ServerRefusal#explain(SQLException, Call)}
    */
   static OutboxException explain(
       SQLException failure, TableName table, List<String> ids, String what) throws SQLException {
@@ -51,7 +51,7 @@ final class OneTableRefusal {
     };
   }
 
-  /** Explains a missing table or column, or a column of another type. */
+  /** Explains a missing table or column, or a column that has the wrong type. */
   private static MissingSchemaException wrongDefinition(ServerRefusal refusal, String name) {
     String problem =
         "%s is missing or is not defined as the writer expects: %s"

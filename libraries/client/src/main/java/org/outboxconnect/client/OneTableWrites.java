@@ -14,8 +14,7 @@ import org.outboxconnect.client.internal.jdbc.TableName;
 import org.outboxconnect.client.internal.jdbc.TextArrays;
 
 /**
- * Writes events in the one-table setup: an {@code INSERT}, which Debezium reads from the WAL, and a
- * {@code DELETE} of the same rows unless they are retained.
+ * Writes events in the one-table setup. It sends an {@code INSERT}, which Debezium reads from the WAL. Unless the mode is {@code RETAINED}, it then deletes the same rows.
  */
 final class OneTableWrites implements PostgresWrites {
 
@@ -81,7 +80,7 @@ final class OneTableWrites implements PostgresWrites {
   }
 
   /**
-   * Returns the arrays of the six inserted columns, followed by the array of event IDs once more.
+   * Returns the arrays of the six inserted columns, followed by the array of event IDs once more. The last array is the parameter of the {@code DELETE}, or of the check of the row count.
    */
   private static List<String[]> withIds(EventColumns columns) {
     List<String[]> parameters = new ArrayList<>(columns.arrays());

@@ -15,8 +15,7 @@ import org.outboxconnect.client.internal.event.Uuid7;
 import org.outboxconnect.contract.internal.Envelope;
 
 /**
- * One event that a service announces. Immutable and safe for use by many threads, as long as the
- * same event isn't appended twice: its id is the primary key of the outbox.
+ * One event that a service announces. An event is immutable and thread-safe. Do not append the same event twice, because its ID is the primary key of the outbox.
  *
  * <p>The payload is JSON, exact bytes or a tombstone. A payload that is given as an object is
  * serialized before the event is created, so later changes to the object have no effect. Apart from
@@ -104,7 +103,7 @@ public final class OutboxEvent {
   }
 
   /**
-   * A builder with nothing set; all but id and headers must be given. Jackson serialises a payload
+   * Returns an empty builder. You must set the aggregate type, the aggregate ID, the event type and the payload. The event's ID and headers are optional. Jackson serialises a payload
    * that is given as an object.
    */
   public static Builder builder() {
@@ -112,8 +111,7 @@ public final class OutboxEvent {
   }
 
   /**
-   * A builder that serialises a payload which is given as an object in another way than Jackson's
-   * default.
+   * Returns an empty builder with your own serializer. If the payload is given as an object, the builder uses that serializer instead of Jackson's default mapper.
    *
    * @param serializer for example {@code MAPPER::writeValueAsString}
    */
@@ -131,14 +129,13 @@ public final class OutboxEvent {
     return aggregateType;
   }
 
-  /** The explicit topic; empty if the aggregate type determines it. */
+  /** The topic that was set with {@link Builder#topic}; empty if the aggregate type determines the topic. */
   public Optional<String> topic() {
     return Optional.ofNullable(topic);
   }
 
   /**
-   * The parts of the Kafka record that {@link OutboxProducer} converted into this event; null for
-   * any other event.
+   * Returns the partition, timestamp, key and headers of the Kafka record that {@link OutboxProducer} converted into this event. Returns null if the event does not come from that producer.
    */
   Envelope.@Nullable Original original() {
     return original;
@@ -187,12 +184,12 @@ public final class OutboxEvent {
     return payload;
   }
 
-  /** Further record headers in the order given; can't be changed. */
+  /** The event's own record headers, in the order in which they were added. The map is unmodifiable. */
   public Map<String, String> headers() {
     return headers;
   }
 
-  /** A copy that also has these headers. The event's own header of the same name is kept. */
+  /** Returns a copy of this event that also has the given headers. If the event already has a header of the same name, that header keeps its value. */
   public OutboxEvent withDefaultHeaders(Map<String, String> defaults) {
     Map<String, String> all = new LinkedHashMap<>(headers);
     defaults.forEach(
@@ -235,8 +232,7 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the event's id. Without it, each event gets a UUID of version 7, greater than all
-     * earlier ones of this process, also when the clock steps back.
+     * Sets the event's ID. By default, each event gets a new UUID of version 7. That UUID is greater than all that this process has generated before, even if the clock steps back.
      */
     public Builder id(UUID id) {
       this.id = requireNonNull(id, "id");
@@ -253,8 +249,7 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the topic, in place of the aggregate type's. The relay's {@code explicit.topics} must
-     * list it.
+     * Sends the event to this topic, instead of the topic that follows from its aggregate type. The relay's setting {@code explicit.topics} must list the topic.
      */
     public Builder topic(String topic) {
       this.topic = requireNonNull(topic, "topic");
@@ -270,7 +265,7 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the aggregate's ID, which is the record key. Events with the same ID are delivered in
+     * Sets the aggregate's ID, which is the record key. Events with the same aggregate ID are delivered in
      * order.
      */
     public Builder aggregateId(String aggregateId) {
@@ -295,15 +290,13 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the payload to an object, which is serialised now, by the serializer of the builder.
+     * Sets the payload to an object, which the builder's serializer turns into JSON during this call.
      *
-     * <p>If the builder has no serializer, Jackson 2 serialises the object, or Jackson 3 if Jackson
-     * 2 is absent or does not support a type. A Jackson tree, such as a {@code JsonNode}, is always
+     * <p>If the builder has no serializer, Jackson 2 serialises the object. Jackson 3 is used instead if Jackson 2 is absent, or does not support a type in the object. A Jackson tree, such as a {@code JsonNode}, is always
      * written by the Jackson version that it belongs to. Times and durations become ISO 8601
      * strings. A number that is NaN or infinite has no JSON form and is refused by the writer.
      *
-     * @param payload any object except a string or bytes, which would become one quoted JSON
-     *     string: JSON text goes to {@link #payloadJson}, and bytes to {@link #payloadBytes}
+     * @param payload any object except a string or a byte array. Those are refused, because they would become one quoted JSON string. Pass JSON text to {@link #payloadJson}, and bytes to {@link #payloadBytes}
      * @throws InvalidEventException if the object can't be serialised; the message names its type
      */
     public Builder payload(Object payload) {
@@ -321,7 +314,7 @@ public final class OutboxEvent {
       return this;
     }
 
-    /** Sets the record's value to a copy of these bytes, and header {@code content-type}. */
+    /** Sets the record's value to a copy of these bytes, and sets the header {@code content-type} to the given type. */
     public Builder payloadBytes(byte[] bytes, String contentType) {
       payload = Payloads.bytes(bytes, contentType);
       return this;
@@ -334,7 +327,7 @@ public final class OutboxEvent {
     }
 
     /**
-     * Sets the payload to a Jackson tree, such as a {@code JsonNode}, which is written as text now.
+     * Sets the payload to a Jackson tree, such as a {@code JsonNode}, which is converted to JSON text during this call.
      * Jackson writes the tree even if the builder has another serializer.
      *
      * @throws InvalidEventException if the tree can't be written

@@ -2,15 +2,14 @@ package org.outboxconnect.client;
 
 /**
  * How {@link OutboxWriter} writes an event. In each mode the event is published if, and only if,
- * the caller's transaction commits, and a call is one round trip. What the modes say about slots
- * and housekeeping does not apply with {@link OutboxWriter.Builder#oneTable}.
+ * the caller's transaction commits, and a call is one round trip. The remarks below about slots and housekeeping apply only to the full installation, not to a writer that is built with {@link OutboxWriter.Builder#oneTable}.
  */
 public enum OutboxMode {
 
   /**
    * The row is inserted and deleted in one call: the relay reads the insert from the WAL, and the
    * table stays empty. While the outbox has no usable replication slot the row is kept, so that
-   * nothing is lost. It is also kept under a polling relay. Written events can't be replayed.
+   * nothing is lost. The row is also kept if the relay polls the table. Past events cannot be published again in this mode, because their rows are gone.
    */
   TRANSIENT("_write"),
 
@@ -22,8 +21,7 @@ public enum OutboxMode {
 
   /**
    * The event is a logical decoding message in the WAL instead of a row. This is the cheapest
-   * write, and leaves no dead rows for vacuum. The event becomes a row while the outbox has no
-   * usable replication slot, or its relay reads no messages. Use this mode only if every role of
+   * write, and leaves no dead rows for vacuum. The event is written as a row instead if the outbox has no usable replication slot, or if its relay does not read logical decoding messages. Use this mode only if every role of
    * the database is trusted, because any role can write such messages. Duplicate IDs are not
    * detected.
    */
@@ -35,7 +33,7 @@ public enum OutboxMode {
     this.functionSuffix = functionSuffix;
   }
 
-  /** What follows the table's name in the name of the function that writes. */
+  /** Returns the suffix that turns the table's name into the name of this mode's write function, as in {@code outbox_write}. */
   String functionSuffix() {
     return functionSuffix;
   }

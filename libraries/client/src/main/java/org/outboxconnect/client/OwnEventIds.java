@@ -14,7 +14,7 @@ import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * Decides whether to keep a header {@code eventId} that a producer's record already has.
+ * Decides what happens if the application sends a record to {@link OutboxProducer} that already has a header {@code eventId}. The header is either kept or replaced with a new ID.
  * Thread-safe.
  */
 final class OwnEventIds {

@@ -11,7 +11,7 @@ import org.outboxconnect.client.internal.jsonb.JsonbText;
  * Checks payloads, and decides which of them are published by reference. Such a payload is uploaded
  * to a {@link PayloadStore}, and the event carries only a reference to it.
  *
- * @param maxBytes the limit of a payload in the outbox
+ * @param maxBytes the maximum size of a payload that is stored in the outbox itself
  * @param large the payload store with its limits, or null if the writer has no payload store
  * @param isJsonb whether the database reformats JSON, as PostgreSQL does
  * @param maxStoredBytes the database's own limit on the payload's stored text, in which a binary
@@ -58,9 +58,9 @@ record PayloadRules(
             ? valueBytes
             : valueBytes + Text.utf8Length(EventColumns.stored(event, ""));
     long limit = Math.min(maxBytes, event.isJson() ? maxStoredBytes : maxStoredBytes / 4 * 3);
-    if (event.original()
-        != null) { // The event comes from OutboxProducer. Its payload is never uploaded, because
-      // consumers of such records cannot read a reference.
+    if (event.original() != null) {
+      // The event comes from OutboxProducer. Its payload is never uploaded, because consumers of
+      // such records cannot read a reference.
       if (bytes > limit) {
         throw new EventFault(
             "the record has %d bytes with its key and headers, more than the limit of %d"

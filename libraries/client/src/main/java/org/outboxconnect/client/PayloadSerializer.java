@@ -10,7 +10,7 @@ package org.outboxconnect.client;
 public interface PayloadSerializer {
 
   /**
-   * The text of exactly one JSON value.
+   * Returns the payload as the text of exactly one JSON value.
    *
    * @param payload never null
    * @throws Exception if the object can't be serialised. The exception's message may contain

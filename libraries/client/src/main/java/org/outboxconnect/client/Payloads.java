@@ -23,7 +23,7 @@ final class Payloads {
 
   private Payloads() {}
 
-  /** Rejects null, so that a bug cannot publish a tombstone and delete a key. */
+  /** Rejects a null payload. If null were treated as a tombstone, a bug in the application could delete a key from a compacted topic. */
   static <T> T required(@Nullable T payload) {
     return requireNonNull(
         payload,
@@ -44,9 +44,8 @@ final class Payloads {
     required(payload);
     requireNonNull(serializer, "serializer");
     return (topic, headers) -> {
-      Map<String, String> changed =
-          new LinkedHashMap<>(
-              headers); // The serializer gets a copy, because it may keep a reference to the map.
+      // The serializer gets a copy of the headers, because it may keep a reference to the map.
+      Map<String, String> changed = new LinkedHashMap<>(headers);
       byte[] bytes = toBytes(payload, serializer, topic, changed);
       if (changed.containsKey(null) || changed.containsValue(null)) {
         throw refused(
@@ -88,7 +87,7 @@ final class Payloads {
   }
 
   /**
-   * The object as JSON text. The writer checks that it is one JSON value.
+   * Serializes the object to JSON text. The writer checks later that the text is exactly one JSON value.
    *
    * @param serializer the serializer to use, or null to use Jackson
    * @throws InvalidEventException if the object cannot be serialized
@@ -126,8 +125,9 @@ final class Payloads {
         unsupported = unsupported == null ? unsupported(payload, failure) : unsupported;
         continue;
       }
-      if (json == null) { // The application's serializer can return null, although the interface
-        // declares a non-null result.
+      // The application's serializer can return null, although PayloadSerializer declares a
+      // non-null result.
+      if (json == null) {
         throw refused(
             payload,
             "was serialized to null",

@@ -34,20 +34,18 @@ public final class TopicWatch implements ExistingTopics.Source {
   static final int REFRESH_SECONDS = 5;
   private static final int MAX_TOPICS = 10_000;
 
-  /** A refusal is predicted only from an answer that is at most this old. */
+  /** The maximum age of an answer from which this class predicts that Kafka will refuse a record. If the last answer is older, Kafka is asked again first. */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** After Kafka has not answered, the task's thread does not ask for this long. */
+  /** After Kafka has failed to answer, {@link #ask} sends no request for this long. Each unanswered request would block the task's thread. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** The most by which the worker's clock is assumed to differ from the broker's. */
   private static final long SKEW_MILLIS = 60_000;
 
-  /**
-   * Kafka's last answer.
+  /** Kafka's last answer about one topic.
    *
-   * @param access what the task concludes from that answer, the previous answer and the {@link
-   *     History} of earlier tasks
+   * @param access whether the topic can be written to. The task concludes this from the last answer, the answer before it, and the {@link History} that earlier tasks have passed on
    * @param mostPartitions the highest number of partitions in any answer; 0 if the topic has not
    *     existed in any answer
    */
@@ -57,9 +55,9 @@ public final class TopicWatch implements ExistingTopics.Source {
     }
   }
 
-  /** Asks Kafka with the producer's login. */
+  /** Asks Kafka about topics, with the credentials of the task's producer. */
   interface Describer {
-    /** Omits the topics about which Kafka does not answer. */
+    /** Returns the facts of each topic. It omits the topics about which Kafka does not answer. */
     Map<String, TopicFacts> facts(Set<String> topics) throws InterruptedException;
   }
 
@@ -82,7 +80,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   /**
    * Creates the watch, without connecting yet.
    *
-   * @param onChange gets each topic whose settings or access have changed
+   * @param onChange is called with each topic whose settings or access have changed
    */
   TopicWatch(
       ConnectorModel connector,
@@ -107,8 +105,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns whether a topic can be written to. A missing topic counts as such only after {@link
-   * #notCreated}, because a send may create it.
+   * Returns whether a topic can be written to. For a topic that does not exist, the result is {@code UNKNOWN} at first, because sending a record may create the topic. The result becomes {@code MISSING} once the topic has been passed to {@link #notCreated}.
    */
   public TopicAccess access(String topic) {
     TopicAccess concluded = known(topic).access;
@@ -116,12 +113,12 @@ public final class TopicWatch implements ExistingTopics.Source {
     return mayBeCreated ? TopicAccess.UNKNOWN : concluded;
   }
 
-  /** Notes that neither Connect nor the broker has created these topics for a record. */
+  /** Notes that sending a record to these topics did not make Connect or the broker create them. */
   public void notCreated(Collection<String> topics) {
     notCreated.addAll(topics);
   }
 
-  /** How often a topic or a partition has stopped being denied, missing or unavailable. */
+  /** Returns how often a topic or a partition has stopped being denied, missing or unavailable. When this number changes, the task checks whether it can send its held events. */
   public long returns() {
     return returns.get();
   }
@@ -161,8 +158,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns the limit of the topic that a record violates, or null. For the size, it counts only
-   * the value's bytes, so that it never predicts a refusal that would not happen.
+   * Returns the limit of the topic that a record violates, or null. The size check counts only the value's bytes. It thus underestimates the record's size, so that it never predicts a refusal that would not happen.
    */
   private @Nullable Violation refusal(
       String topic,
@@ -200,8 +196,7 @@ public final class TopicWatch implements ExistingTopics.Source {
    * Whether a record's timestamp, given as its age, is further in the past or the future than the
    * topic accepts.
    *
-   * @param certainty 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it
-   *     may do so, given that the worker's and the broker's clocks can differ
+   * @param certainty how to allow for a difference between the worker's and the broker's clocks. Pass 1 to ask whether the age certainly exceeds a limit, and -1 to ask whether it may exceed a limit
    */
   static boolean isUntimely(Settings settings, long ageMillis, int certainty) {
     long limit = ageMillis < 0 ? settings.maxLeadMillis() : settings.maxAgeMillis();
@@ -210,8 +205,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns a topic's settings, or null unless they are known and apply to the task's records. It
-   * does not block.
+   * Returns a topic's settings without blocking, or null if they are not known. The result is also null if this class predicts no refusals. That is the case with polling, and if the connector's SMTs or converter may change a record's topic or value.
    */
   @Nullable Settings settings(String topic) {
     Known last = known.get(topic);
@@ -261,8 +255,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   TopicFacts ask(String topic) {
     if (known.size() >= MAX_TOPICS) {
       known.clear();
-      // The cleared topics are not refreshed any more. Signal a change, so that the task checks
-      // its held events and thereby asks about their topics again.
+      // refresh() does not ask about the cleared topics, so it would miss their recovery. Incrementing the counter makes the task check its held events, and thereby ask about their topics again.
       returns.incrementAndGet();
     }
     known.putIfAbsent(topic, unknown());
@@ -285,7 +278,7 @@ public final class TopicWatch implements ExistingTopics.Source {
     }
   }
 
-  /** Kafka's current answers, without the topics about which it gives none. */
+  /** Asks Kafka about the topics, and stores and returns its answers. The result omits the topics about which Kafka does not answer. */
   Map<String, TopicFacts> describe(Set<String> topics) {
     long askedNanos = ticker.nanos();
     try {
@@ -326,8 +319,7 @@ public final class TopicWatch implements ExistingTopics.Source {
   }
 
   /**
-   * Returns the facts with a partition counted as unavailable only if it was not healthy in the
-   * previous answer either. A single answer can come from the middle of a leader election.
+   * Returns a copy of the facts that ignores partitions which have only just become unavailable. A partition counts as unavailable only if it was not healthy in the previous answer either. A single answer is not enough, because it can come from the middle of a leader election.
    */
   private static TopicFacts confirmed(TopicFacts facts, TopicFacts previous) {
     if (facts.access() != Access.UNAVAILABLE || !exists(previous)) {
@@ -345,7 +337,7 @@ public final class TopicWatch implements ExistingTopics.Source {
         new Partitions(partitions.count(), unavailable, partitions.doubtful()));
   }
 
-  /** What one answer of Kafka and the history say about a topic. It does not block. */
+  /** Returns whether a topic can be written to, judging by one answer of Kafka and by the faults that earlier tasks have noted in the {@link History}. It does not block. */
   TopicAccess conclude(String topic, TopicFacts facts) {
     History.Note note = history.topics().get(topic);
     Set<Integer> unavailable = new HashSet<>(facts.partitions().unavailable());

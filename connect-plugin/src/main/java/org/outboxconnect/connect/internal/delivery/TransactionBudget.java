@@ -3,9 +3,7 @@ package org.outboxconnect.connect.internal.delivery;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits a Kafka transaction to about the bytes that were sent in the last five seconds. If a Kafka
- * quota throttles the producer, a transaction without this limit, with all records of a full poll,
- * would exceed {@code transaction.timeout.ms}, and would do so again after each restart. Without a
+ * Limits a Kafka transaction to about the bytes that were sent in the last five seconds. The limit matters if a Kafka quota throttles the producer. A transaction with all records of a full poll would then exceed {@code transaction.timeout.ms}, and would do so again after each restart. Without a
  * quota, the limit doubles with each transaction. Not thread-safe.
  */
 final class TransactionBudget {
@@ -17,7 +15,7 @@ final class TransactionBudget {
   private double recentBytes;
   private long lastNanos;
 
-  /** The limit for a transaction that begins now. */
+  /** Returns the maximum number of bytes for a transaction that begins at the given time. */
   long bytes(long nowNanos) {
     recentBytes *= recentBytes == 0 ? 0 : Math.exp((lastNanos - nowNanos) / MEMORY_NANOS);
     lastNanos = nowNanos;

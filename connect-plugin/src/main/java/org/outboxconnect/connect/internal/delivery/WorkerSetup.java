@@ -15,8 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a task's {@link Delivery} to a real worker. A task creates it in its constructor, on the
- * thread that then creates the task's producer.
+ * Connects a task's {@link Delivery}, which takes the task's records to Kafka, to a real Kafka Connect worker. A task must create this object in its constructor. Connect then creates the task's producer on the same thread, which is how {@link ProducerLink} matches the producer to the task.
  */
 public final class WorkerSetup {
 
@@ -32,8 +31,7 @@ public final class WorkerSetup {
   public record Task(Map<String, String> settings, int index, SourceTaskContext context) {}
 
   /**
-   * Starts the delivery. Call it on the task's thread, because it also sets the thread-local state
-   * that the SMTs and the converter use there.
+   * Creates and starts the task's {@link Delivery}. Call this method on the task's thread, because it also sets the thread-local state that the SMTs and the converter use on that thread.
    */
   public Delivery start(
       Task task, EventInspector inspector, EventSource source, Feedback feedback) {
@@ -64,9 +62,7 @@ public final class WorkerSetup {
   }
 
   private ConnectWorker observe(Task task) {
-    // Read the metrics under the client ID that the connector's settings imply, not under the
-    // producer's actual ID. If the worker gives all producers one ID, the metrics under that ID may
-    // be another task's.
+    // Look up the producer's JMX metrics by the client ID that follows from the connector's settings. The producer's actual client ID is not used, because the worker may give all its producers the same ID. The metrics under that ID could then belong to another task.
     String clientId = ProducerMetrics.clientId(task.settings, task.index);
     ProducerLink link = claim.link();
     ConnectWorker worker =
@@ -95,21 +91,19 @@ public final class WorkerSetup {
   }
 
   /**
-   * Returns once the brokers have answered. It looks up a dummy offset, because Connect reads its
-   * offsets topic to the end before it answers such a lookup.
+   * Tests whether Kafka is reachable, and returns once the brokers have answered. The test looks up a dummy source offset. That lookup needs the brokers, because Connect reads its offsets topic to the end before it answers.
    */
   private static void probeKafka(SourceTaskContext context) {
     context.offsetStorageReader().offset(Map.of("outbox", "probe"));
   }
 
-  /** The background threads of a task. None starts before it has work. */
+  /** The background threads of a task. Each thread starts only when it is first needed. */
   private static final class Threads implements Surroundings.Timers {
     final ScheduledExecutorService watchers;
     final ExecutorService probes;
 
     Threads(String connector) {
-      // Use one thread for each of the three repeated jobs of Delivery, and one for probeKafka,
-      // because all of them can block during an outage.
+      // Use four threads, because each of four jobs can block during an outage. One job is probeKafka. Delivery schedules the other three, which watch for stuck records, ask Kafka about the topics, and report errors.
       watchers =
           Executors.newScheduledThreadPool(4, Daemons.named("outbox-stall-watch-" + connector));
       probes = Executors.newSingleThreadExecutor(Daemons.named("outbox-probes-" + connector));

@@ -5,23 +5,22 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 /**
  * The result of trying a failed event again on a copy of the connector's SMTs and converters.
  *
- * @param cause only the exception's name, because its message can quote the event
+ * @param cause the name of the exception's class. The exception's message is omitted, because it can quote the event
  */
 public record Diagnosis(String cause, Kind kind) {
 
   public static final Diagnosis UNKNOWN =
       new Diagnosis(Refusal.UNKNOWN_IN_CHAIN, Kind.NOT_REPEATED);
 
-  /** How the copy has behaved. */
+  /** Whether the event has also failed on the copy of the SMTs and converters. */
   public enum Kind {
     /**
-     * The copy passes the event, or cannot be created. Trying the event on the copy again therefore
-     * cannot show when the fault ends.
+     * The event does not fail on the copy, or the copy cannot be created. Since the copy does not reproduce the fault, further trials on the copy cannot show when the fault ends.
      */
     NOT_REPEATED,
-    /** The copy fails too. */
+    /** The event fails on the copy too. */
     REPEATED,
-    /** The copy fails too, with a timeout, a network error or a {@code RetriableException}. */
+    /** The event fails on the copy too, with a timeout, a network error or a {@code RetriableException}. */
     UNREACHABLE
   }
 

@@ -8,14 +8,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What the earlier tasks of a connector have found. Whenever a task requests a restart, for
+ * What the earlier tasks of a connector have learned about failing topics and events. Whenever a task requests a restart, for
  * whatever reason, it passes the whole history on to its <i>successor</i>, the task that replaces
  * it.
  *
  * @param windows the maximum number of bytes that may be sent but not yet acknowledged, by topic
  * @param topics the latest fault of each topic that has had one
- * @param diagnosed the ID hashes of the undelivered events that were tried on a copy of the SMTs
- *     for a {@link Diagnosis}, the latest first
+ * @param diagnosed the hashed IDs of the undelivered events that a task has tried on a copy of the SMTs, to find out why they failed (see {@link Diagnosis}). The latest event comes first
  * @param failures how many tasks in a row have failed without delivering or parking an event
  */
 public record History(
@@ -29,7 +28,7 @@ public record History(
   public static final History NONE =
       new History(Origin.NONE, Map.of(), Map.of(), Suspects.NONE, List.of(), 0);
 
-  /** The most diagnosed events that are kept, because the history has to fit a restart request. */
+  /** The maximum length of the list {@code diagnosed}. It is limited, because the whole history has to fit into the request with which a task asks for its restart. */
   private static final int MAX_DIAGNOSED = 50;
 
   /** Why the previous task has asked for a restart. */
@@ -37,31 +36,30 @@ public record History(
     /** No task has asked for a restart. */
     NONE,
     FAULT,
-    /** The metrics of the previous task's producer had disappeared. */
+    /** The previous task restarted only because its producer's JMX metrics had disappeared. */
     METRICS
   }
 
   /** The kind of problem that a task has had with a topic. */
   public enum Fault {
-    /** Kafka was reachable and did not acknowledge a record, although it reported no fault. */
+    /** Kafka did not acknowledge a record, although the brokers were reachable and reported no fault. */
     STALLED,
     /**
      * The producer was denied access to the topic, or a partition was unavailable. The successor
-     * holds the affected events while that lasts.
+     * holds the affected events until the fault ends.
      */
     UNWRITABLE,
     /**
-     * A partition was unavailable, and Kafka did not acknowledge a record that was predicted to go
-     * to a different, healthy partition. The prediction was therefore wrong. The successor holds
+     * The task predicted a record's partition wrongly. One partition was unavailable, and the task sent a record that it expected to go to a different, healthy partition. Kafka did not acknowledge that record. The successor holds
      * the whole topic while any partition is unavailable.
      */
     MISPREDICTED,
-    /** Nothing has created the topic. The successor holds its events while it is missing. */
+    /** The topic does not exist, and neither Connect nor the broker has created it. The successor holds the topic's events while the topic is missing. */
     MISSING,
-    /** Nothing has created the topic, and its events cannot be held. The successor fails. */
+    /** The topic is missing, as with {@link #MISSING}, but its events cannot be held. The successor therefore fails when it starts. */
     BLOCKING,
     /**
-     * The topic has refused one of several records in flight. The successor sends that topic's
+     * Kafka has refused one of several records that were in flight to the topic. The successor sends that topic's
      * records one at a time, to find the refused record.
      */
     REFUSING
@@ -70,14 +68,12 @@ public record History(
   /**
    * A topic's fault.
    *
-   * @param fewestInSync the number of in-sync replicas that a stall (a record that Kafka did not
-   *     acknowledge) has shown to be too few, as reported by {@code TopicFacts.Partitions} at that
-   *     time; 0 if no stall has shown that
+   * @param fewestInSync a number of in-sync replicas that has proved too low for this topic, or 0 if no such number is known. The proof is a <i>stall</i>: Kafka did not acknowledge a record while {@code TopicFacts.Partitions} reported this number
    */
   public record Note(Fault fault, long atMillis, int fewestInSync) {
 
     /**
-     * How long a stall counts as evidence of the topic's {@code min.insync.replicas}. The evidence
+     * How long a stall counts as evidence that the topic's {@code min.insync.replicas} is above {@code fewestInSync}. The evidence
      * expires, because an operator may lower that setting.
      */
     private static final long STALL_EVIDENCE_MILLIS = 300_000;
@@ -87,7 +83,7 @@ public record History(
       return fewestInSync > 0 && nowMillis - atMillis < STALL_EVIDENCE_MILLIS;
     }
 
-    /** Whether the verdict for this fault was to hold the topic. */
+    /** Whether the {@link Policy} has decided to hold the topic's events because of this fault. */
     public boolean holdsTopic() {
       return fault == Fault.UNWRITABLE
           || fault == Fault.MISPREDICTED
@@ -101,7 +97,7 @@ public record History(
     topics = Collections.unmodifiableMap(new TreeMap<>(topics));
   }
 
-  /** The topics that have had this fault since a time. */
+  /** Returns the topics whose latest fault is of the given kind, and was noted after the given time. */
   public List<String> topicsWith(Fault fault, long sinceMillis) {
     return topics.entrySet().stream()
         .filter(each -> each.getValue().fault == fault && each.getValue().atMillis > sinceMillis)

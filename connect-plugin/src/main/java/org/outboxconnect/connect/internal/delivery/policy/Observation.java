@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.delivery.policy.Suspects.Event;
 import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
-/** What a task has seen of its worker, its producer and Kafka. */
+/** What a task has seen of its worker, its producer and Kafka. The {@link Policy} decides how the task reacts to each observation. */
 public sealed interface Observation {
 
-  /** Nothing calls for a decision. */
+  /** The task has seen nothing that needs a decision. */
   Observation NOTHING = new Nothing();
 
   /** See {@link #NOTHING}. */
@@ -23,10 +23,9 @@ public sealed interface Observation {
   /**
    * The oldest record in flight has reached the producer, and Kafka has not acknowledged it.
    *
-   * @param steadySeconds for how long Kafka has been answering, and saying the same about the
-   *     topics
+   * @param steadySeconds for how long Kafka has been reachable, and has reported the same state of the topics
    * @param topics the topics with records in flight
-   * @param awaitedTopic a missing topic for which the task's thread is blocked
+   * @param awaitedTopic the missing topic for which the task's thread is blocked in a send; null if there is no such topic
    */
   record Stall(
       Event oldest,
@@ -38,22 +37,20 @@ public sealed interface Observation {
       implements Observation {}
 
   /**
-   * The producer of a {@link Stall}.
+   * The state of the task's producer during a {@link Stall}.
    *
-   * @param splits the batches that it has split during the stall; NaN without its metrics
-   * @param lendsLogin whether the task can ask Kafka about topics with the producer's login
+   * @param splits how many batches the producer has split during the stall because they were too large; NaN if the producer's metrics are missing
+   * @param lendsLogin whether the task can ask Kafka about topics with the producer's credentials
    */
   record Producer(
       double splits, boolean isTransactional, boolean lendsLogin, long deliveryTimeoutMillis) {}
 
   /**
-   * A topic of a {@link Stall}.
+   * The state of a topic that has records in flight during a {@link Stall}.
    *
-   * @param fewestInSync the lowest number of in-sync replicas among the partitions that lack a
-   *     replica, if the topic's settings do not show whether that number is enough; 0 if there is
-   *     no such partition
+   * @param fewestInSync the lowest number of in-sync replicas among the partitions that have a replica out of sync. It is 0 if there is no such partition. It is also 0 if the task can read the topic's {@code min.insync.replicas}, because {@code access} then says whether enough replicas are in sync
    * @param hasExisted whether this task has seen the topic exist
-   * @param hasLostPartitions whether this task has seen it with more partitions
+   * @param hasLostPartitions whether the topic has fewer partitions than this task has seen before
    * @param mayRefuseBatch false if the topic is known to accept the producer's largest batch
    */
   record TopicInFlight(
@@ -67,20 +64,18 @@ public sealed interface Observation {
   /**
    * The records in flight for one topic.
    *
-   * @param seconds for how long the oldest has been in flight
-   * @param isAnyForUnavailablePartition whether the task predicts an unavailable partition for any
-   *     of them
+   * @param seconds for how long the oldest of these records has been in flight
+   * @param isAnyForUnavailablePartition whether the task expects any of these records to go to an unavailable partition
    */
   record Waiting(long bytes, long seconds, boolean isAnyForUnavailablePartition) {}
 
   /**
-   * Connect is about to send an event of the polling relay that is one of the {@link Suspects}, the
-   * events at which earlier tasks have failed.
+   * The polling relay is about to send an event that may be a <i>suspect</i>. A suspect is an event at which an earlier task has failed; see {@link Suspects}.
    */
   record SuspectIsNext(Event event, long taskSeconds, Passed passed) implements Observation {}
 
   /**
-   * Connect has skipped an event of the polling relay after an exception.
+   * Connect has skipped an event of the polling relay, because an SMT or a converter threw an exception.
    *
    * @param inARow how many events of the same topic Connect has skipped since an event of that
    *     topic was last delivered, or since the topic was last held
@@ -91,7 +86,7 @@ public sealed interface Observation {
   /**
    * An SMT, a converter or the producer has caused the task to fail at an event.
    *
-   * @param isOldest whether every earlier event of its topic and its aggregate is acknowledged
+   * @param isOldest whether Kafka has acknowledged every earlier event of the failed event's topic and aggregate
    */
   record FailedAtEvent(
       Event event, Diagnosis diagnosis, boolean isOldest, Passed passed, Parking parking)
@@ -100,12 +95,11 @@ public sealed interface Observation {
   /** An SMT, a converter or the producer has caused the task to fail at a heartbeat. */
   record FailedAtHeartbeat(Diagnosis diagnosis) implements Observation {}
 
-  /** An SMT has dropped an event that had earlier been tried on a copy of the SMTs. */
+  /** An SMT has dropped an event that the task had earlier <i>probed</i>, that is, tried on a copy of the SMTs. An SMT that drops duplicates may have recorded the event as seen during that trial, so the drop may be a mistake. */
   record DroppedAfterProbe(Event event) implements Observation {}
 
   /**
-   * The task has failed because Kafka has refused a record for a property of that record, such as
-   * its size.
+   * The task has failed because Kafka has refused a record. The cause lies in the record itself, for example in its size.
    */
   record RecordRefused(String topic, String cause, boolean wasAlone) implements Observation {}
 
@@ -135,9 +129,9 @@ public sealed interface Observation {
     EVENT
   }
 
-  /** What would follow if an event were parked. */
+  /** How an event would be retried if the task parked it. */
   enum Parking {
-    /** The event is parked already, and this was an automatic retry. */
+    /** The event is parked already, and the attempt that has just failed was an automatic retry. */
     REPEATED,
     /** The relay retries the event automatically. */
     TEMPORARY,

@@ -6,11 +6,9 @@ import java.util.TreeMap;
 
 /**
  * The <i>suspects</i>: the events at which earlier tasks have failed in an SMT, a converter or the
- * producer. A second such event of the same topic makes the whole topic a suspect, so the number of
- * restarts does not depend on the number of events.
+ * producer. Each such failure restarts the task. If a second event of the same topic fails, all events of that topic become suspects. A topic with many failing events therefore does not cause one restart per event.
  *
- * @param byTopic maps the hash of a topic to the hash of its suspect's ID, or to {@code all} if the
- *     whole topic is a suspect
+ * @param byTopic maps the hash of a topic's name to the hashed ID of that topic's suspect. The value is {@code all} if all events of the topic are suspects
  */
 public record Suspects(Map<String, String> byTopic) {
 
@@ -18,7 +16,7 @@ public record Suspects(Map<String, String> byTopic) {
 
   private static final String WHOLE_TOPIC = "all";
 
-  /** An event, as it is before the SMTs. */
+  /** Identifies an event by the topic and the ID that it has before the SMTs run. */
   public record Event(String topic, String id) {
 
     private String topicHash() {
@@ -60,8 +58,7 @@ public record Suspects(Map<String, String> byTopic) {
 
   /**
    * Makes this event the only suspect of its topic, and clears every topic that is suspected as a
-   * whole. That lets the other events of those topics be tried. If they all stayed suspects, no
-   * event could ever pass.
+   * whole. The next task then tries the other events of those topics. This is necessary because a suspect waits for another event to go first. If all events stayed suspects, none could go first.
    */
   Suspects narrowedTo(Event event) {
     Map<String, String> single = new TreeMap<>(byTopic);

@@ -3,7 +3,7 @@ package org.outboxconnect.connect.internal.delivery.policy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The policy's decision about an {@link Observation}.
+ * The decision of the {@link Policy} on how a task reacts to an {@link Observation}.
  *
  * @param restart the restart to request; null if the task keeps running, or has failed and is not
  *     to be restarted
@@ -21,9 +21,9 @@ public record Verdict(Action action, @Nullable Restart restart, String explanati
      * fault.
      */
     RETRY,
-    /** The event is sent again, and parked after its last attempt. */
+    /** The failure counts as one of the event's limited attempts. The event is sent again, or parked if it has no attempt left. */
     RETRY_AND_COUNT,
-    /** The event waits with the other events of its topic. */
+    /** The task holds all events of this event's topic, including this event. */
     HOLD_TOPIC,
     PARK
   }
