@@ -29,11 +29,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
   private static final InboxChecks.Sql SQL =
       InboxChecks.Sql.of(INSERT + ON_CONFLICT + " RETURNING %s, " + PostgresBackend.DURABLE_COMMIT);
 
-  // Records a list of IDs. The CTE needs_key inserts no rows, but fails if the table lacks its
-  // primary key. The CTE is needed because the function inbox_record, as migration V5 defines it,
-  // would not notice a missing key. That function first tries an insert without ON CONFLICT, at the
-  // cost of
-  // one subtransaction per call and of dead rows for the IDs that sort before the first duplicate.
+  // Records a list of IDs with the SQL function inbox_record, which returns the duplicates. As migration V5 defines it, that function first tries an insert without ON CONFLICT, so it would not notice that the table lacks its primary key. The CTE needs_key detects that defect: it inserts no rows, but its ON CONFLICT clause fails without the key. The function's first insert costs one subtransaction per call. If that insert meets a duplicate, it also leaves dead rows for the IDs that sort before the duplicate.
   private static final InboxChecks.Sql LIST_SQL =
       InboxChecks.Sql.of(
           """
@@ -72,19 +68,14 @@ final class PostgresInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Makes the transaction write WAL, so that its commit waits for a flush. The row that made a
-   * message a duplicate may be visible but not yet flushed or replicated, and a commit waits for
-   * that only if its transaction wrote WAL. An insert that is rolled back writes WAL and needs no
-   * further privilege. {@link #insertAll} does not need this method: for a duplicate, the first
-   * insert of the function {@code inbox_record} fails, which has the same effect.
+   * Makes the transaction write WAL, so that its commit waits for a flush. This is needed after a duplicate, because the message's existing inbox row may be visible although it is not yet flushed or replicated. A commit waits for the flush and the replication only if its own transaction has written WAL. This method therefore inserts a dummy row and rolls the insert back, which writes WAL and needs no further privilege. {@link #insertAll} does not need this method. It calls the SQL function {@code inbox_record}, whose first insert fails on a duplicate, and that failed insert has the same effect.
    */
   private void forceFlushAtCommit(Connection connection, UUID messageId) throws SQLException {
     long random = ThreadLocalRandom.current().nextLong();
     ManagedSavepoint savepoint = ManagedSavepoint.set(connection);
     try (PreparedStatement statement = schema.prepare(connection, INSERT)) {
       statement.setString(1, consumer);
-      // Keeping the high bits of the ID puts the row in the message's partition, if the inbox is
-      // partitioned.
+      // The dummy row's ID starts with the high bits of the message's ID. If the inbox table is partitioned, the dummy row then goes to the same table partition as the message.
       statement.setObject(2, new UUID(messageId.getMostSignificantBits(), random));
       statement.executeUpdate();
     }
@@ -99,8 +90,7 @@ final class PostgresInboxRecorder implements InboxRecorder {
     if (ids.isEmpty()) {
       return List.of();
     }
-    // Keep the order of the IDs. They are mostly sorted already, which makes the server's work
-    // cheaper.
+    // Use a set that keeps the order of the IDs. The function inbox_record sorts them, which is cheaper because they are mostly sorted already.
     Set<UUID> fresh = new LinkedHashSet<>(ids);
     try (PreparedStatement statement = schema.prepare(connection, checks.choose(LIST_SQL))) {
       statement.setString(1, consumer);

@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * A constraint of the table rejected a row, by a rule or limit that the client does not check. The
+ * Thrown when a constraint of the table rejects a row. The constraint enforces a rule or limit that the client does not check before it writes. The
  * transaction is aborted; the caller must roll back. The cause has the SQLSTATE, but no values of
  * the row.
  *
@@ -23,9 +23,7 @@ public final class RefusedByTableException extends OutboxException {
   }
 
   /**
-   * Name of the constraint, such as {@code outbox_payload_size}; for a column that must not be null
-   * {@code <column> NOT NULL}. Empty if the driver is not pgjdbc, or is not visible to this
-   * library's class loader.
+   * Returns the name of the violated constraint, such as {@code outbox_payload_size}. For a column that must not be null, the result is {@code <column> NOT NULL}. The result is empty if the JDBC driver is not pgjdbc, or if the driver is not visible to this library's class loader.
    */
   public Optional<String> constraint() {
     return constraint.isEmpty() ? Optional.empty() : Optional.of(constraint);

@@ -33,10 +33,9 @@ final class ServerRefusal {
   }
 
   /**
-   * The exception to throw instead of the driver's.
+   * Returns the exception that the caller should throw instead of the driver's exception.
    *
-   * @throws SQLException with the same SQLSTATE, if there is nothing to add to the server's error,
-   *     so that callers can recognize retryable failures
+   * @throws SQLException if there is nothing to add to the server's error. This exception keeps the server's SQLSTATE, so that callers can recognize retryable failures
    */
   static OutboxException explain(SQLException e, Call call) throws SQLException {
     ServerRefusal refusal = new ServerRefusal(e, call);
@@ -53,11 +52,10 @@ final class ServerRefusal {
   }
 
   /**
-   * Returns the exception to throw for a failed write. Unlike the other overload, it also explains
-   * a refused binary payload, tombstone or explicit topic.
+   * Returns the exception to throw for a failed write. Unlike the other overload, this method also explains why the outbox has refused a binary payload, a tombstone or an explicit topic. An explicit topic is a topic that the event names itself.
    *
-   * @param firstBinary the index of the first binary event or tombstone, if there is one
-   * @param topics the explicit topic of each event, or null
+   * @param firstBinary the index of the first binary event or tombstone; {@link #NO_EVENT} if the write has neither
+   * @param topics the explicit topic of each event; an element is null if its event names no topic
    */
   static OutboxException explain(
       SQLException e, Call call, int firstBinary, List<@Nullable String> topics)
@@ -73,9 +71,7 @@ final class ServerRefusal {
         return refusal.unsupportedTopic(i, topic, isUnsupported);
       }
     }
-    // Match the text of the error. That is safe because the outbox's SQL functions raise this
-    // message, so the server does not translate it. The SQLSTATE is not enough,
-    // because 0A000 has other causes too.
+    // Check the error's text as well as its SQLSTATE, because 0A000 has other causes too. The text does not depend on the server's language, because the outbox's own SQL functions raise this message.
     if (firstBinary != NO_EVENT && refusal.is("0A000", "does not accept binary payloads")) {
       return refusal.unsupportedPayload(
           firstBinary,
@@ -103,7 +99,7 @@ final class ServerRefusal {
     return state.equals(sqlState) && serverMessage().contains(text);
   }
 
-  /** The server's message. With SQLSTATE classes 22 and 23, it can quote values. */
+  /** Returns the server's message. The message can quote values of the row if the SQLSTATE is in class 22 (data exception) or 23 (constraint violation). */
   String serverMessage() {
     return String.valueOf(server.map(ServerError::message).orElse(original.getMessage()));
   }
@@ -113,7 +109,7 @@ final class ServerRefusal {
     return server.filter(ServerError::isInFunction).isPresent();
   }
 
-  /** The text of an exception about this call. */
+  /** Formats the message of an exception from the failed call, the problem, the SQLSTATE and a hint. */
   String message(String problem, String hint) {
     return "Cannot %s: %s (SQLSTATE %s). %s [Hint: %s]"
         .formatted(call.what(), problem, state, ROLL_BACK, hint);
@@ -192,7 +188,7 @@ final class ServerRefusal {
   }
 
   /**
-   * Whether the row fits no partition. The server reports that as a check violation that names no
+   * Whether the table is partitioned and has no partition for the row. The server reports that as a check violation that names no
    * constraint.
    */
   private boolean hasNoPartition() {
@@ -243,8 +239,7 @@ final class ServerRefusal {
   }
 
   /**
-   * Returns the server's error without its detail and context. An error of the driver is returned
-   * unchanged, because a broken connection reveals no values.
+   * Returns the server's error without its detail and context, which can quote values of the row. An error that arose in the driver, such as a broken connection, is returned unchanged, because it quotes no values.
    */
   SQLException bare() {
     boolean quotesValues = state.startsWith("22") || state.startsWith("23");

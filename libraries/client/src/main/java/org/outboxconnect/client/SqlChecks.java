@@ -44,12 +44,9 @@ final class SqlChecks {
       return;
     }
     for (Finding finding : sql.dialect().check(sql.connection(), List.of(table.toString()))) {
-      if (finding
-          .rule()
-          .equals(
-              Sql.READ_ONLY_RULE)) { // The server is read-only. Fail here instead of leaving that
-        // to the insert, because an administrator's insert would
-        // still succeed.
+      // Fail if the server is read-only. Waiting for the insert to fail is not enough, because a
+      // read-only server still accepts the inserts of an administrator's account.
+      if (finding.rule().equals(Sql.READ_ONLY_RULE)) {
         throw new SQLException(finding.problem(), SqlFailure.READ_ONLY.sqlState());
       } else if (finding.isError()) {
         throw SqlRefusal.refuse(sql.connection(), what, finding.message());

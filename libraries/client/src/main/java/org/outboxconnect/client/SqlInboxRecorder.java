@@ -27,8 +27,7 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Records the messages. Any failure rolls the transaction back, because some of them may already
-   * be recorded.
+   * Records the messages. Any failure rolls the transaction back, because some of the messages may have been recorded before the failure.
    */
   @Override
   public List<InboxOutcome> insertAll(Connection connection, List<UUID> ids, String what)
@@ -58,10 +57,7 @@ final class SqlInboxRecorder implements InboxRecorder {
   }
 
   /**
-   * Inserts a single row, and returns whether it was new. Rows are not batched, because InnoDB
-   * would then have to undo inserts, either for a later duplicate in the statement or for a
-   * savepoint. An undone insert locks the gap in the index until the handler commits, and other
-   * consumers would wait for that lock.
+   * Inserts a single row, and returns whether it was new. A multi-row insert is deliberately not used. With it, MySQL's InnoDB would have to undo inserted rows, either because a later row of the statement is a duplicate or because of a rollback to a savepoint. An undone insert keeps a gap lock on the index until the consumer's transaction commits, and other consumers would wait for that lock.
    */
   private static boolean insert(Sql sql, Table inbox, String name, UUID id) throws SQLException {
     return sql.insertIfAbsent(

@@ -7,9 +7,7 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Ends a transaction in which a call has failed on a database other than PostgreSQL. Such a
- * database undoes only the statement, so a caller that catches the exception could commit its
- * change without the event.
+ * Ends a transaction in which a call has failed on a database other than PostgreSQL. Such a database undoes only the failed statement. If the transaction stayed open, a caller that catches the exception could commit its own changes without the event.
  */
 final class SqlRefusal {
 
@@ -18,9 +16,7 @@ final class SqlRefusal {
   /**
    * Rolls back, and returns a sentence for the error message that says what has happened to the
    * transaction. This also works on the {@link HandlerConnection} of an inbox handler, which
-   * normally rejects a rollback. If the rollback is refused, as in a JTA transaction, this aborts
-   * the connection so that the commit fails. It aborts the driver's own connection, because a pool
-   * may ignore {@code abort}.
+   * normally rejects a rollback. If the rollback is refused, as in a JTA transaction, this method aborts the connection, so that a later commit fails. It aborts the driver's underlying connection, because a pool's wrapper may ignore {@code abort}.
    */
   static String rollBack(Connection connection) {
     Connection unguarded = HandlerConnection.unguarded(connection);
@@ -41,7 +37,8 @@ final class SqlRefusal {
       }
       Connection physical = pooled.unwrap(Connection.class);
       physical.abort(Runnable::run);
-      if (!physical.isClosed()) { // H2 and SQLite ignore abort
+      // The drivers of H2 and SQLite ignore abort(), so close the connection if it is still open.
+      if (!physical.isClosed()) {
         physical.close();
       }
       return physical.isClosed();
@@ -60,15 +57,15 @@ final class SqlRefusal {
   }
 
   /**
-   * Rolls back, and returns the exception to throw in place of one from {@link Sql}. It has the
-   * same SQLSTATE.
+   * Rolls back, and returns the exception to throw in place of {@code e}, which a statement run through {@link Sql} has thrown. The returned exception has the same SQLSTATE.
    *
-   * @throws OutboxException if a subclass of that exception describes the failure more specifically
+   * @throws OutboxException if the failure has a specific exception, such as {@link MissingSchemaException} for a missing table
    */
   static SQLException explain(Connection connection, SQLException e, String what) {
-    if (Sql.isStreaming(
-        e)) { // Do not roll back. While a result is streaming, the driver would refuse the rollback
-      // too, and rollBack would then abort the connection.
+    // Do not roll back if MySQL's driver refused the statement because the connection is still
+    // streaming the result of a query. The driver would refuse the rollback too, and the method
+    // rollBack would then abort the connection.
+    if (Sql.isStreaming(e)) {
       throw new UnusableConnectionException(
           "Cannot %s: the connection is streaming a result, and MySQL's driver allows no other statement meanwhile. Nothing was sent. [Hint: add useCursorFetch=true to the JDBC URL and use a positive fetch size, or read in pages]"
               .formatted(what),

@@ -16,7 +16,7 @@ import org.outboxconnect.client.internal.jdbc.TextArrays;
  */
 final class WriteStatements {
 
-  /** Takes the locks in the order of their keys, so that two calls cannot deadlock each other. */
+  /** The statement that takes an advisory lock on each aggregate. It takes the locks in the order of their numeric keys, so that two calls cannot deadlock each other. */
   private static final String LOCK =
       "SELECT pg_catalog.count(pg_catalog.pg_advisory_xact_lock(key)) FROM (SELECT DISTINCT"
           + " pg_catalog.hashtextextended('outbox ' || type || ' ' || id, 0) AS key"
@@ -65,9 +65,9 @@ final class WriteStatements {
   }
 
   /**
-   * Takes the locks, if they are enabled, and writes the events.
+   * Locks the events' aggregates if the writer is configured to do so, and writes the events.
    *
-   * @param what the call, as in "append 3 events"
+   * @param what describes the call in error messages, for example "append 3 events"
    */
   void execute(Connection connection, EventColumns columns, String what) throws SQLException {
     try {

@@ -3,7 +3,7 @@ package org.outboxconnect.client.consumer;
 import java.sql.Connection;
 import java.util.List;
 
-/** Applies several messages at once; otherwise like {@link MessageHandler}. */
+/** Applies several messages in one call. In all other respects, the rules of {@link MessageHandler} apply. */
 @FunctionalInterface
 public interface BatchHandler {
 
@@ -12,10 +12,9 @@ public interface BatchHandler {
    * connection, because the consumer does that. If the batch fails, the handler is called again
    * with the same messages, one at a time.
    *
-   * @param connection in a transaction that also records the messages in the inbox; do not keep it
-   * @param messages messages that had not been applied, at least one; the messages of each
-   *     partition are in that partition's order
-   * @throws Exception if they can't be applied; the transaction is rolled back
+   * @param connection the connection of the transaction that also records the messages in the inbox; do not use it after this call
+   * @param messages one or more messages that have not been applied before. The messages of each partition are in offset order
+   * @throws Exception if the messages cannot be applied; the transaction is rolled back
    */
   void handle(Connection connection, List<InboxMessage> messages) throws Exception;
 }

@@ -6,12 +6,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What keeps a running {@link InboxConsumer} from making progress.
+ * A snapshot of the conditions that can delay a running {@link InboxConsumer}.
  *
- * @param handlerTime how long the current call of the handler has run; zero if there is none
- * @param waitingPartitions the partitions that are paused until a service that the handler depends
- *     on is available again, each in the form {@code topic-0}
- * @param missingTopics the topics that do not exist, or that the consumer may not describe
+ * @param handlerTime how long the current call of the handler has run; zero if the handler is not running
+ * @param waitingPartitions the partitions that are paused because the handler depends on a service that is down. Each name has the form {@code topic-0}
+ * @param missingTopics the topics that do not exist, or for which the consumer lacks Kafka's DESCRIBE permission
  */
 public record ConsumerState(
     Duration handlerTime, Set<String> waitingPartitions, Set<String> missingTopics) {
@@ -25,7 +24,7 @@ public record ConsumerState(
     missingTopics = Collections.unmodifiableSet(new TreeSet<>(missingTopics));
   }
 
-  /** The state of two consumers together, with the longer handler time. */
+  /** Combines the states of two consumers. The result has the longer handler time, and the partitions and topics of both. */
   public ConsumerState merge(ConsumerState other) {
     return new ConsumerState(
         handlerTime.compareTo(other.handlerTime) < 0 ? other.handlerTime : handlerTime,

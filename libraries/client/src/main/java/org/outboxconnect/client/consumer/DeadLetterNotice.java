@@ -5,9 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A record that has just been dead-lettered.
  *
- * @param message null if the record has no valid ID or key
- * @param failure the handler's last exception, if this process has seen it. It may quote the
- *     payload
+ * @param message the decoded record; null if the record has no valid ID or key
+ * @param failure the handler's last exception; null if the handler has not thrown one for this record in this process. The exception's message may quote the payload
  */
 public record DeadLetterNotice(
     String consumer,

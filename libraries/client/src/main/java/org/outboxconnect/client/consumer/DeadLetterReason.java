@@ -3,7 +3,7 @@ package org.outboxconnect.client.consumer;
 /** Why a record is in the dead-letter topic. */
 public enum DeadLetterReason {
 
-  /** Every attempt failed, the last one with an exception. */
+  /** Every attempt to apply the record failed, and the last attempt ended with an exception. */
   FAILED,
 
   /** The process crashed during the last attempt. */
@@ -12,6 +12,6 @@ public enum DeadLetterReason {
   /** The record has no valid ID, or its payload cannot be read. It was not retried. */
   UNREADABLE,
 
-  /** An earlier record with its key was dead-lettered, and the policy is {@link KeyPolicy#WAIT}. */
+  /** An earlier record with the same key was dead-lettered, and the policy is {@link KeyPolicy#WAIT}. */
   WAITS
 }

@@ -23,18 +23,14 @@ import org.outboxconnect.contract.internal.Backoff;
  * Reads topics in a consumer group and applies each message once. The handler's writes and the
  * inbox row commit in one durable transaction, and the offset is committed afterwards.
  *
- * <p>{@link #run} polls on the calling thread and the handler runs on a second one, so it may take
- * longer than {@code max.poll.interval.ms}. A rebalance or shutdown waits for the open transaction
- * for half of that interval, and at most 30 seconds.
+ * <p>{@link #run} polls on the calling thread. The handler runs on a second thread, so the handler may take longer than {@code max.poll.interval.ms}. A rebalance or shutdown waits for the handler's open transaction for up to half of that interval, but no longer than 30 seconds.
  *
  * <p>A {@link FailurePolicy} decides what a handler's exception means. Ordinarily, a failing record
- * gets {@link Builder#attempts} attempts, counted across crashes. It then goes to the dead-letter
- * topic and has a row in {@code inbox_parked} until {@link DeadLetters#redrive} applies it. Outages
- * of the database, brokers or payload store are retried indefinitely and do not count as attempts.
+ * is tried {@link Builder#attempts} times, and that count survives a crash. The record then goes to the dead-letter
+ * topic and has a row in {@code inbox_parked} until {@link DeadLetters#redrive} applies it. During an outage of the database, the brokers or the {@link PayloadStore}, the consumer retries indefinitely, and those retries do not count as attempts.
  * However, if the database connection breaks three times in a row while the handler runs, that
  * counts as a failure of the handler. If the database is restored or a topic is recreated, the
- * consumer goes back to earlier offsets. After a crash, the consumer that takes over the partition
- * processes the records that were in flight one at a time.
+ * consumer goes back to earlier offsets. If the process crashes while records are in flight, the consumer that takes over the partition processes those records one at a time.
  */
 public final class InboxConsumer implements AutoCloseable {
 
@@ -45,7 +41,7 @@ public final class InboxConsumer implements AutoCloseable {
   }
 
   /**
-   * Prepares a consumer.
+   * Returns a new builder for a consumer.
    *
    * @throws IllegalStateException if kafka-clients is missing or older than 3.7
    */
@@ -61,7 +57,7 @@ public final class InboxConsumer implements AutoCloseable {
    *
    * @throws InboxConsumerException if the dead-letter topic, a table or a privilege is missing, or
    *     a setting is wrong. The consumer has left the group, and nothing is lost
-   * @throws IllegalStateException if it was run before
+   * @throws IllegalStateException if this consumer has been run before
    */
   public void run() {
     run.run();
@@ -72,7 +68,7 @@ public final class InboxConsumer implements AutoCloseable {
    * #run} has ended, or after a minute. A handler that takes too long is interrupted and its
    * statement is cancelled; that does not count as an attempt.
    *
-   * <p>Any thread may call this, repeatedly. Called from a handler or listener, it does not wait.
+   * <p>Any thread may call this method, also more than once. If a handler or listener calls it, it returns without waiting for the consumer to stop.
    */
   @Override
   public void close() {
@@ -91,14 +87,14 @@ public final class InboxConsumer implements AutoCloseable {
 
     private Builder() {}
 
-    /** Names the consumer in the inbox; never change it. The default is the {@code group.id}. */
+    /** Sets the name under which the consumer records messages in the inbox. Never change the name, because messages that were recorded under the old name would not be recognized as duplicates. The default is the {@code group.id}. */
     public Builder name(String name) {
       options.name = requireNonNull(name, "name");
       return this;
     }
 
     /**
-     * Sets the Kafka settings, which the dead-letter producer shares. {@code max.poll.records} is
+     * Sets the Kafka consumer's settings. The producer that sends dead letters uses them too. {@code max.poll.records} is
      * the batch size. The defaults are {@code auto.offset.reset=earliest}, {@code
      * isolation.level=read_committed} and {@code allow.auto.create.topics=false}. Dead letters are
      * sent compressed.
@@ -126,28 +122,28 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Lets a framework own the transactions. {@link #dataSource} is then not needed or used. */
+    /** Lets a framework, such as Spring, begin and commit the consumer's transactions. {@link #dataSource} is then not needed or used. */
     public Builder transactions(TransactionRunner runner) {
       options.transactions = requireNonNull(runner, "runner");
       return this;
     }
 
-    /** Names the schema of the inbox migrations. By default the search path decides. */
+    /** Names the database schema that contains the inbox tables. By default, the tables are found through the connection's search path. */
     public Builder schema(String name) {
       options.schema = requireNonNull(name, "name");
       return this;
     }
 
     /**
-     * Accepts records of a topic whose header {@code id} is not a UUID, and maps it with {@link
-     * MessageIds#of}. This is needed only for records that another product relays. If your own
+     * Makes the consumer accept this topic's records even if their header {@code id} is not a UUID. The consumer derives a UUID from that header with {@link MessageIds#of}. This is needed only for records that a product other than Outbox Connect publishes. If your own
      * outbox table is adopted, so that a trigger forwards its rows to Outbox Connect, its records
-     * already carry a UUID in {@code eventId}. Only one table may write such IDs to the topic.
+     * already carry a UUID in {@code eventId}. All IDs on the topic that are not UUIDs must come from the same table.
      *
-     * @param source a fixed name for that table; changing it makes applied messages look new
+     * @param source a fixed name for the table that issues the IDs. The derived UUIDs depend on this name, so after a change, messages that were applied before are not recognized as duplicates
      */
     public Builder idSource(String topic, String source) {
-      MessageIds.of(source, ""); // checks the name
+      // This call only validates the source name: it throws if the name is blank.
+      MessageIds.of(source, "");
       options.idSources.put(requireNonNull(topic, "topic"), source);
       return this;
     }
@@ -188,8 +184,8 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Selects the messages that the handler takes; by default all. The others get no inbox row, so
-     * a later version of the handler can receive them after an offset reset. Each rejected event
+     * Sets a filter that selects the messages for the handler. By default, the handler gets all messages. A rejected message gets no inbox row, so
+     * a later version of the handler can receive it after an offset reset. Each rejected event
      * type is logged once.
      */
     public Builder filter(Predicate<InboxMessage> filter) {
@@ -206,18 +202,16 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets what a handler's exception means. The default is {@link FailurePolicy#standard}. */
+    /** Sets the policy that decides whether the consumer retries, waits or dead-letters the record after an exception from the handler. The default is {@link FailurePolicy#standard}. */
     public Builder failurePolicy(FailurePolicy policy) {
       options.failurePolicy = requireNonNull(policy, "policy");
       return this;
     }
 
     /**
-     * Sets how long a partition waits for a service that the handler depends on, before failures
-     * count as attempts; see {@link FailureAction#WAIT}. The default is 10 minutes, and zero turns
+     * Sets how long a partition waits during an outage of a service that the handler depends on. After this time, the handler's failures count as attempts; see {@link FailureAction#WAIT}. The default is 10 minutes, and zero turns
      * the waiting off. The time starts again when the handler succeeds, and when the partition is
-     * assigned to another consumer. Once the time has run out, the records that are already in the
-     * topic do not get a new waiting period.
+     * assigned to another consumer. If an outage lasts for the whole time, the records that were in the topic during that outage do not wait again in a later outage.
      */
     public Builder maxWait(Duration maxWait) {
       options.maxWait = maxWait.isZero() ? maxWait : positive(maxWait, "maxWait");
@@ -225,7 +219,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets after how long a running handler is logged with its stack trace; a minute by default.
+     * Sets how long a call of the handler may run before the consumer logs it as slow, with its stack trace. The default is one minute.
      */
     public Builder slowAfter(Duration time) {
       options.slowAfter = positive(time, "slowAfter");
@@ -233,9 +227,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Interrupts a call of the handler after this time, cancels its statement and counts a failure.
-     * There is no timeout by default. A call that ignores interrupts loses its connection 5 seconds
-     * later, but blocks the consumer until it returns.
+     * Sets a time limit for each call of the handler. There is no limit by default. When a call exceeds the limit, the consumer interrupts it, cancels its SQL statement and counts a failure. If the call ignores the interrupt, the consumer aborts its database connection 5 seconds later. The consumer is still blocked until that call returns.
      */
     public Builder timeout(Duration timeout) {
       options.timeout = positive(timeout, "timeout");
@@ -243,9 +235,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Redrives the dead letters of the assigned partitions at this interval, except those that are
-     * unreadable or have crashed a process. An idle consumer checks every 10 seconds. This needs
-     * inbox schema V6 and READ on the dead-letter topic.
+     * Makes the consumer redrive the dead letters of its assigned partitions at this interval. It skips the dead letters that are unreadable, and those whose last attempt crashed the process. An idle consumer checks every 10 seconds whether a redrive is due. This setting needs inbox migration V6, and Kafka's READ permission on the dead-letter topic.
      */
     public Builder redriveEvery(Duration interval) {
       options.redriveInterval = positive(interval, "redriveEvery");
@@ -253,15 +243,14 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Calls back after each dead letter is committed, on the handler's thread and outside a
-     * transaction. A crash can lose the call.
+     * Sets a callback that runs after each dead letter has been committed. The callback runs on the handler's thread, outside any transaction. If the process crashes after the commit, the callback may never run for that dead letter.
      */
     public Builder onDeadLetter(Consumer<DeadLetterNotice> callback) {
       options.onDeadLetter = requireNonNull(callback, "callback");
       return this;
     }
 
-    /** Logs the messages of a handler's exceptions, which may quote payloads. Off by default. */
+    /** Sets whether the log includes the message text of a handler's exceptions. This is off by default, because that text may quote payloads. */
     public Builder logExceptionMessages(boolean log) {
       options.logsMessages = log;
       return this;
@@ -277,8 +266,7 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Sets the scope of a transaction. By default, a {@link #batchHandler} gets a whole poll, and a
-     * {@link #handler} gets as many records as it handles in about 100 ms.
+     * Sets how many records one transaction applies. By default, a transaction of a {@link #batchHandler} applies all records of a poll. A transaction of a {@link #handler} applies as many records as that handler processes in about 100 ms.
      */
     public Builder transactionPer(TransactionPer transactionPer) {
       options.transactionPer = requireNonNull(transactionPer, "transactionPer");
@@ -288,12 +276,9 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Handles the records of up to this many keys at the same time, even if they are in the same
      * partition. It is off by default. The records of a key still run in order, each in its own
-     * transaction, and records without a key count as one key of their partition. While a record
-     * waits for a retry, only its key waits.
+     * transaction, and the records of a partition that have no key are treated as if they shared one key. While a record waits for a retry, only the later records with the same key are delayed.
      *
-     * <p>The handler, the filter and the context must be thread-safe, and the pool should have one
-     * connection more than this number. The consumer reads up to 20,000 records or 32 MiB ahead,
-     * shared equally among its partitions. A partition that has used up its share pauses.
+     * <p>The handler, the filter and the context must be thread-safe, and the connection pool should have {@code keys + 1} connections. The consumer buffers up to 20,000 unprocessed records or 32 MiB. Each assigned partition gets an equal share of that buffer, and is paused while its share is full.
      *
      * @param keys from 1 to 1,024
      */
@@ -307,7 +292,7 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets how often a record is tried individually before it is dead-lettered; 5 by default. */
+    /** Sets how many times a record is tried before it is dead-lettered. The default is 5. Only attempts in which the record is processed by itself are counted. */
     public Builder attempts(int attempts) {
       if (attempts < 1) {
         throw new IllegalArgumentException(
@@ -318,7 +303,7 @@ public final class InboxConsumer implements AutoCloseable {
       return this;
     }
 
-    /** Sets the doubling delay between retries. The default is from 1 to 30 seconds. */
+    /** Sets the delay between retries, which starts at {@code first} and doubles up to {@code longest}. The defaults are 1 second and 30 seconds. */
     public Builder backoff(Duration first, Duration longest) {
       if (first.isNegative() || first.isZero() || longest.compareTo(first) < 0) {
         throw new IllegalArgumentException(
@@ -346,16 +331,14 @@ public final class InboxConsumer implements AutoCloseable {
     }
 
     /**
-     * Fetches payloads of up to 64 MiB from the payload store to which the writer has uploaded
-     * them. Without a payload store, a record that carries only a reference to its payload is
-     * dead-lettered.
+     * Sets the storage, such as S3, to which the writer uploads large payloads. The record of such an event carries only a reference, and the consumer fetches the payload, which may have up to 64 MiB. If no payload store is set, such a record is dead-lettered.
      */
     public Builder payloadStore(PayloadStore store) {
       return payloadStore(store, StoredPayloads.NONE.maxBytes());
     }
 
     /**
-     * Fetches and verifies the payloads that were published by reference.
+     * Sets the payload store like {@link #payloadStore(PayloadStore)}, but with a custom size limit. The consumer verifies the size and checksum of each payload that it fetches.
      *
      * @param maxBytes the size limit. A record with a larger payload is dead-lettered. If the
      *     payloads of a batch together exceed the limit, the batch is processed one record at a
@@ -381,8 +364,7 @@ public final class InboxConsumer implements AutoCloseable {
     /**
      * Creates the consumer, without connecting.
      *
-     * @throws IllegalStateException if kafka, topics, data source or handler is missing, or if
-     *     {@link #parallelKeys} is combined with batches
+     * @throws IllegalStateException if the Kafka settings, the topics, the data source or the handler is missing, or if {@link #parallelKeys} is combined with {@link #batchHandler} or {@link TransactionPer#BATCH}
      * @throws IllegalArgumentException if the name is not valid for {@link Inbox#forConsumer}
      */
     public InboxConsumer build() {

@@ -13,14 +13,14 @@ public interface InboxListener {
   /**
    * A transaction was committed.
    *
-   * @param firstTime messages that were applied
-   * @param duplicates messages that had been applied before, and were skipped
+   * @param firstTime the number of messages that the transaction applied
+   * @param duplicates the number of messages that had been applied before, and were skipped
    * @param took the duration of the transaction, including the handler
    */
   default void applied(int firstTime, int duplicates, Duration took) {}
 
   /**
-   * A record failed while it was processed individually; it will be retried or dead-lettered.
+   * A record failed while it was processed by itself, not as part of a batch. It will be retried or dead-lettered.
    *
    * @param attempt the number of the attempt, starting at 1; the count continues after a restart
    * @param failure what the handler threw, or why the transaction could not be committed. It may
@@ -38,9 +38,9 @@ public interface InboxListener {
   default void deadLettered(RecordPosition position, DeadLetterReason reason, int attempts) {}
 
   /**
-   * The consumer's filter has rejected a record. It has no inbox row, and its offset advances.
+   * The consumer's filter has rejected a record. The record gets no inbox row, and the consumer's offset moves past it.
    *
-   * @param eventType null if the record has no such header
+   * @param eventType the record's header {@code eventType}; null if that header is missing
    */
   default void unhandled(RecordPosition position, @Nullable String eventType) {}
 
@@ -50,8 +50,7 @@ public interface InboxListener {
   /**
    * The group has revoked partitions from this instance.
    *
-   * @param lost true if this instance found out only afterwards, so other instances may already
-   *     have been processing them
+   * @param lost true if this instance learned of the revocation only after it had happened. Other instances may then already be processing the partitions
    */
   default void partitionsRevoked(int partitions, boolean lost) {}
 
@@ -64,7 +63,7 @@ public interface InboxListener {
   default void databaseTrouble(int failures, Throwable failure) {}
 
   /**
-   * The payload store failed. The transaction is retried, which does not count as an attempt.
+   * The consumer could not fetch a payload from the payload store, which is the external storage for large payloads, such as S3. The transaction is retried, which does not count as an attempt.
    *
    * @param failures the consecutive failures of this transaction
    */

@@ -16,16 +16,14 @@ import org.outboxconnect.client.UnreadablePayloadException;
 import org.outboxconnect.contract.internal.Utf8;
 
 /**
- * A record of the topic. Immutable. If the record refers to a payload in a payload store, such as
+ * A Kafka record in the form in which a handler receives it. Immutable. If the record refers to a payload in a payload store, such as
  * S3, the handler gets that payload and its content type.
  *
  * @param id the event's id, from the header {@code id}, or from the header {@code eventId} if
- *     {@code id} is missing. Without either header, the ID is derived from the position
- * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is
- *     {@code 0x} and its hexadecimal digits; see {@link #keyBytes}
+ *     {@code id} is missing. Without either header, the ID is derived from the record's position in Kafka
+ * @param key the record's key, which for an event is the aggregate's ID. A key that is not text is represented as {@code 0x} followed by its bytes in hexadecimal; see {@link #keyBytes}
  * @param value the record's value as text, null for a tombstone; see also {@link #ofBytes}
- * @param headers by name, with the last value where a name is repeated; headers without a value are
- *     left out, and bytes that are not UTF-8 are replaced
+ * @param headers the record's headers by name. If a name occurs more than once, the map has its last value. Headers without a value are left out, and bytes that are not valid UTF-8 become the Unicode replacement character
  */
 public record InboxMessage(
     UUID id,
@@ -37,8 +35,7 @@ public record InboxMessage(
   private static final String EVENT_TYPE = "eventType";
 
   /**
-   * The name of a marker entry in the field {@code headers}, which says that the value is not
-   * UTF-8. Such a value is held in the string {@code value}, with one character per byte. A
+   * The name of a marker entry in the field {@code headers}, which says that the record's value is not UTF-8. Such a value is held in the string {@code value}, with one character per byte. A
    * separate record component for the bytes is not an option, because it would break the record
    * patterns of existing programs. The accessors hide both the encoding and the marker. No Kafka
    * record can have a header with this name, because the name is not valid Unicode.
@@ -47,7 +44,7 @@ public record InboxMessage(
 
   private static final String BINARY_KEY = "\uD800binary key";
 
-  /** Creates a message, for tests of handlers. The consumer creates its own. */
+  /** Creates a message. An application needs this constructor only to test its handlers, because the consumer creates the messages that it delivers. */
   public InboxMessage {
     requireNonNull(id, "id");
     requireNonNull(position, "position");
@@ -78,7 +75,8 @@ public record InboxMessage(
       byte @Nullable [] value,
       Map<String, String> headers) {
     String text = key == null ? null : Utf8.decode(key);
-    if (key == null || (text != null && text.indexOf('\0') < 0)) { // PostgreSQL cannot store NUL
+    // A key that contains NUL is treated as binary, because PostgreSQL cannot store NUL in text.
+    if (key == null || (text != null && text.indexOf('\0') < 0)) {
       return ofBytes(id, position, text, value, headers);
     }
     Map<String, String> marked = new HashMap<>(headers);
@@ -99,7 +97,7 @@ public record InboxMessage(
   /**
    * The value as text; null for a tombstone.
    *
-   * @throws UnreadablePayloadException if it is not UTF-8; use {@link #bytes} for such a value
+   * @throws UnreadablePayloadException if the value is not UTF-8; use {@link #bytes} for such a value
    */
   @Override
   public @Nullable String value() {
@@ -140,7 +138,7 @@ public record InboxMessage(
     return value == null;
   }
 
-  /** Whether {@link #value()} returns text. Binary formats can be valid UTF-8 by chance. */
+  /** Whether {@link #value()} returns text. This can also be true for a value in a binary format, if its bytes happen to be valid UTF-8. */
   public boolean isText() {
     return value != null && !isBinary();
   }
@@ -149,7 +147,7 @@ public record InboxMessage(
     return headers.containsKey(BINARY);
   }
 
-  /** The headers by name; cannot be changed. */
+  /** Returns the headers by name, in an unmodifiable map. */
   @Override
   public Map<String, String> headers() {
     if (!isBinary() && !headers.containsKey(BINARY_KEY)) {
@@ -166,7 +164,7 @@ public record InboxMessage(
     return headers.get("content-type");
   }
 
-  /** The topic that it was read from. */
+  /** The topic that the record was read from. */
   public String topic() {
     return position.topic();
   }

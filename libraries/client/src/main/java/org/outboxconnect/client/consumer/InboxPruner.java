@@ -26,19 +26,14 @@ import org.outboxconnect.client.internal.InboxSchema;
  *
  * <p>Kafka deletes whole segments, so a record can be read for up to {@code retention.ms} + {@code
  * segment.ms} + {@code message.timestamp.after.max.ms} + {@code log.retention.check.interval.ms}
- * after its append. If {@code keep}, the time for which inbox rows are kept, is at least that sum
- * plus a safety margin, pruning is safe regardless of the consumer group's offsets. If records can
+ * after its append. The setting {@code keep} is the time for which inbox rows are kept. If {@code keep} is at least that sum plus a safety margin, pruning is safe regardless of the consumer group's offsets. If records can
  * live longer, for example with compaction, the group's offsets decide whether pruning is safe; see
  * {@link PruneReason.Kind}.
  *
- * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make it longer
- * than a relay may be down. The cutoff, which is the time before which rows are deleted, is fixed
- * when the check runs, so a long run deletes nothing that the check did not cover.
+ * <p>The margin covers clock skew, long transactions and duplicates from the relay. Make the margin longer than the longest outage of a relay. The pruner deletes the rows that are older than a cutoff time. It fixes the cutoff when it checks with Kafka, so even a long run deletes no row that the check did not cover.
  *
- * <p>The whole table is pruned, so every consumer with rows in it must be named. Several threads
- * and processes may prune at once. A dead-lettered record may have been applied after all, when
- * Kafka delivered it again. The pruner then deletes its row in {@code inbox_parked} before its
- * inbox row, so that a redrive cannot apply it a second time.
+ * <p>The whole table is pruned, so every consumer with rows in it must be named with {@link Builder#source}. Several threads
+ * and processes may prune at once. A record can have both an inbox row and a dead letter's row in {@code inbox_parked}, if Kafka redelivered the dead-lettered record and the consumer then applied it. The pruner deletes the row in {@code inbox_parked} first, so that a redrive cannot apply the record a second time.
  */
 public final class InboxPruner {
 
@@ -71,7 +66,7 @@ public final class InboxPruner {
                 builder.offsetsExpireAccepted));
   }
 
-  /** Prepares a pruner. */
+  /** Returns a new builder for a pruner. */
   public static Builder builder() {
     KafkaVersion.require();
     return new Builder();
@@ -96,11 +91,10 @@ public final class InboxPruner {
   }
 
   /**
-   * Checks, then deletes the rows older than {@code keep} on the calling thread, in one transaction
-   * per batch. It blocks only a consumer that receives one of those messages again.
+   * Checks that pruning is safe, and then deletes the rows that are older than {@code keep}. The deletion runs on the calling thread, in one transaction per batch. It blocks a consumer only if that consumer receives a message again while the message's row is being deleted.
    *
-   * @return what was deleted, or why nothing was
-   * @throws SQLException if the database fails; the next run continues after the deleted batches
+   * @return a report of how many rows were deleted, or of the reasons why pruning was refused
+   * @throws SQLException if the database fails; the batches that were committed stay deleted, and the next run deletes the remaining rows
    */
   public PruneReport prune() throws SQLException {
     OffsetDateTime cutoff = Backend.inAutoCommit(dataSource, backend -> backend.ago(schema, keep));
@@ -115,7 +109,9 @@ public final class InboxPruner {
   private PruneReport deleteAll(PruneCheck check, OffsetDateTime cutoff) throws SQLException {
     long deleted = 0;
     int batches = 0;
-    OffsetDateTime after = OffsetDateTime.MIN; // the driver writes it as -infinity
+    // Each batch continues at the time that the previous batch reached. The first batch starts at
+    // OffsetDateTime.MIN, which PostgreSQL's driver sends as -infinity.
+    OffsetDateTime after = OffsetDateTime.MIN;
     while (!stopped.await(batches == 0 ? Duration.ZERO : pause)) {
       long began = System.nanoTime();
       OffsetDateTime from = after;
@@ -166,15 +162,14 @@ public final class InboxPruner {
 
     /**
      * Sets the database that holds the inbox. Required. The inbox needs the migrations up to V4.
-     * The role needs SELECT, UPDATE and DELETE on {@code inbox} and {@code inbox_parked}, and must
-     * own a partitioned inbox.
+     * The role needs SELECT, UPDATE and DELETE on {@code inbox} and {@code inbox_parked}, and if the inbox table is partitioned, the role must own it.
      */
     public Builder dataSource(DataSource inboxDatabase) {
       this.dataSource = requireNonNull(inboxDatabase, "dataSource");
       return this;
     }
 
-    /** Names the schema of the inbox migrations. By default the search path decides. */
+    /** Names the database schema that contains the inbox tables. By default, the tables are found through the connection's search path. */
     public Builder schema(String name) {
       this.schema = InboxSchema.named(name);
       return this;
@@ -188,15 +183,14 @@ public final class InboxPruner {
       return this;
     }
 
-    /** Adds a consumer that has messages in the inbox. Required for each of them. */
+    /** Adds a consumer that has messages in the inbox. Call this once for every such consumer. */
     public Builder source(InboxSource source) {
       this.sources.add(requireNonNull(source, "source"));
       return this;
     }
 
     /**
-     * Sets how long inbox rows are kept after their messages were handled, to the millisecond.
-     * Required.
+     * Sets how long inbox rows are kept after their messages were handled. The precision is one millisecond. Required.
      */
     public Builder keep(Duration longEnough) {
       this.keep = atLeastZero("keep", longEnough);
@@ -237,9 +231,7 @@ public final class InboxPruner {
     }
 
     /**
-     * Declares that the consumer groups that are named with {@link #source} are never without
-     * members for as long as {@code offsets.retention.minutes}, after which Kafka would delete
-     * their offsets.
+     * Declares that the offsets of the consumer groups that are named with {@link #source} never expire. Kafka deletes a group's offsets once the group has had no members for {@code offsets.retention.minutes}, so call this only if the groups are never empty for that long.
      */
     public Builder acceptOffsetsExpire() {
       this.offsetsExpireAccepted = true;

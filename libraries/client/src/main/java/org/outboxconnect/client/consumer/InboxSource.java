@@ -13,10 +13,10 @@ import org.outboxconnect.client.consumer.internal.pruning.OffsetReset;
  * InboxPruner} inspects them to determine whether messages in the inbox can be redelivered.
  * Immutable.
  *
- * @param consumer its name in the inbox
- * @param group its {@code group.id}
- * @param topics all topics that it has read since its oldest message in the inbox; at least one
- * @param autoOffsetReset its {@code auto.offset.reset}: {@code earliest}, {@code latest}, {@code
+ * @param consumer the consumer's name in the inbox
+ * @param group the consumer's {@code group.id}
+ * @param topics all topics that the consumer has read since it recorded its oldest row in the inbox; there must be at least one
+ * @param autoOffsetReset the consumer's {@code auto.offset.reset}: {@code earliest}, {@code latest}, {@code
  *     none} or {@code by_duration:<ISO-8601>}
  */
 public record InboxSource(
@@ -25,7 +25,7 @@ public record InboxSource(
   private static final String STRICTEST = "earliest";
 
   /**
-   * Checks the parts.
+   * Validates the components.
    *
    * @throws IllegalArgumentException if a name is blank, no topic is named or {@code
    *     autoOffsetReset} is not a value that Kafka knows
@@ -46,12 +46,12 @@ public record InboxSource(
   /**
    * Creates a source from the settings of its Kafka consumer.
    *
-   * @param consumer its name in the inbox
+   * @param consumer the consumer's name in the inbox
    * @param settings the consumer's settings, of which only {@code group.id} and {@code
    *     auto.offset.reset} are read. If the latter is missing, {@code earliest} is assumed, which
    *     leads to the strictest check
-   * @param topics all topics that it reads
-   * @throws IllegalArgumentException like the constructor
+   * @param topics all topics that the consumer reads
+   * @throws IllegalArgumentException if a name is blank, no topic is named, or Kafka does not know the value of {@code auto.offset.reset}
    */
   public static InboxSource of(String consumer, Map<String, ?> settings, String... topics) {
     Object group = settings.get(ConsumerConfig.GROUP_ID_CONFIG);

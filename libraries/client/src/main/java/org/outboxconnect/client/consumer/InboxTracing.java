@@ -11,9 +11,7 @@ import org.outboxconnect.client.consumer.internal.processing.Tracing;
 import org.outboxconnect.contract.internal.tracing.JavaAgent;
 
 /**
- * Chooses the OpenTelemetry instance for the spans of a {@link MessageHandler}. Each call runs in a
- * CONSUMER span that continues the trace of header {@code traceparent}, or links to it if the event
- * is older than a minute.
+ * Chooses the OpenTelemetry instance for the spans of a {@link MessageHandler}. Each call of the handler runs in a CONSUMER span, which continues the trace in the record's header {@code traceparent}. If the event is older than a minute, the span only links to that trace.
  */
 public final class InboxTracing {
 
@@ -39,7 +37,7 @@ public final class InboxTracing {
     }
   }
 
-  /** Uses the given instance. */
+  /** Returns tracing that creates its spans with the given OpenTelemetry instance. */
   public static InboxTracing of(OpenTelemetry openTelemetry) {
     requireNonNull(openTelemetry, "openTelemetry");
     return new InboxTracing(new Tracing(() -> openTelemetry), null);

@@ -7,9 +7,7 @@ import org.jspecify.annotations.Nullable;
  * or a security context.
  *
  * <p>The context may select another database or schema. The inbox row is then written there,
- * together with the handler's changes. The consumer's rows about its progress, attempts and dead
- * letters stay in the database to which it connects without a context, and are committed
- * afterwards. If the selected database does not exist or has no inbox, that counts as a failure of
+ * together with the handler's changes. The consumer's own rows, which track its progress, attempts and dead letters, stay in the database that the consumer uses when no context is set. Those rows are committed after the handler's transaction. If the selected database does not exist or has no inbox, that counts as a failure of
  * the handler.
  */
 @FunctionalInterface
@@ -21,8 +19,7 @@ public interface MessageContext {
    *
    * @param message the message. If its payload is in a payload store, the payload has not been
    *     fetched yet, and the value is only the reference to it
-   * @return what removes the context when the transaction has ended; null if this message needs
-   *     none
+   * @return an object that the consumer closes after the transaction has ended, to remove the context; null if this message needs no context
    */
   @Nullable AutoCloseable open(InboxMessage message) throws Exception;
 }

@@ -3,9 +3,7 @@ package org.outboxconnect.client.consumer;
 import java.sql.Connection;
 
 /**
- * Applies one message. By default, one thread of the consumer calls it at a time, so it needs no
- * locks of its own. With parallel keys, several threads call it at once, and it must be
- * thread-safe. Two instances of a consumer handle different partitions at the same time.
+ * Applies one message. By default, a consumer calls its handler from one thread at a time, so the handler needs no locks of its own. With {@link InboxConsumer.Builder#parallelKeys}, several threads call the handler at once, and it must be thread-safe. Two instances of a consumer handle different partitions at the same time.
  */
 @FunctionalInterface
 public interface MessageHandler {
@@ -14,14 +12,11 @@ public interface MessageHandler {
    * Writes the effect of the message on this connection. Do not commit, roll back or close the
    * connection, because the consumer does that.
    *
-   * <p>What happens outside of this database isn't undone by a rollback and may happen again. Give
-   * such calls {@link InboxMessage#id()} as their idempotency key, so that the other side detects a
-   * duplicate.
+   * <p>A rollback does not undo a call to another system, so such a call may happen more than once. Pass {@link InboxMessage#id()} as the call's idempotency key, so that the other system can detect a duplicate.
    *
-   * @param connection in a transaction that also records the message in the inbox; do not keep it
-   * @param message a message that had not been applied
-   * @throws Exception if the message can't be applied; the transaction is rolled back, and what
-   *     follows depends on the attempts that are left. If the handler catches an SQL error and
+   * @param connection the connection of the transaction that also records the message in the inbox; do not use it after this call
+   * @param message a message that has not been applied before
+   * @throws Exception if the message cannot be applied. The transaction is rolled back, and the message is retried or dead-lettered, depending on the {@link FailurePolicy} and on how many attempts are left. If the handler catches an SQL error and
    *     returns normally, that counts as if it had thrown the error
    */
   void handle(Connection connection, InboxMessage message) throws Exception;

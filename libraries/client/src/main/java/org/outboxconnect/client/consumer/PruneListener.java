@@ -7,11 +7,11 @@ import java.time.Duration;
 public interface PruneListener {
 
   /**
-   * Called after each transaction that has deleted messages. An exception from it is logged once
+   * Called after each transaction that has deleted inbox rows. An exception from this method is logged once
    * and does not stop the run.
    *
-   * @param deleted how many this transaction has deleted
-   * @param deletedSoFar how many this run has deleted
+   * @param deleted the number of rows that this transaction has deleted
+   * @param deletedSoFar the number of rows that this run has deleted so far
    * @param took the time from requesting a connection to the database's response
    */
   void batchDeleted(int deleted, long deletedSoFar, Duration took);

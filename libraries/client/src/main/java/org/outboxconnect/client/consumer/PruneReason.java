@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNull;
 import org.outboxconnect.contract.internal.Hinted;
 
 /**
- * A reason why the pruner deletes nothing. Immutable.
+ * A reason why {@link InboxPruner} refuses to delete old inbox rows. Immutable.
  *
- * @param kind what it is about
- * @param consumer name in the inbox
+ * @param kind the category of the problem
+ * @param consumer the affected consumer's name in the inbox
  * @param topic the affected topic; empty if the reason is not about a topic
  * @param problem what was expected and what was found
  * @param hint what to do; may be empty
@@ -26,8 +26,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     OFFSETS_SET_BACK,
 
     /**
-     * A group that is empty for {@code offsets.retention.minutes} loses its offsets and restarts at
-     * the earliest record. If the group is never empty for that long, call {@link
+     * The consumer group's offsets could expire. A group that has no members for {@code offsets.retention.minutes} loses its offsets and restarts at the earliest record, so it would read pruned messages again. If the group is never empty for that long, call {@link
      * InboxPruner.Builder#acceptOffsetsExpire()}.
      */
     OFFSETS_EXPIRE,
@@ -36,14 +35,12 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     NO_OFFSETS,
 
     /**
-     * The group has {@code auto.offset.reset=by_duration}, with a duration that is longer than
-     * {@code keep} allows. If it lost its offsets, it could read pruned messages again.
+     * The group has {@code auto.offset.reset=by_duration}, with a duration that reaches back further than {@code keep}, less the pruner's safety margin. If the group lost its offsets, it could read pruned messages again.
      */
     RESET_REACHES_BACK,
 
     /**
-     * Some records after the group's committed offset are older than {@code keep} allows. They may
-     * have been handled just before a crash, and would then be redelivered. A Kafka transaction
+     * Some records after the group's committed offset are so old that their inbox rows could be pruned. The consumer may have applied them and crashed before it committed their offsets, and Kafka would then redeliver them. A Kafka transaction
      * marker at the end of a topic counts as such a record. Let the consumer catch up.
      */
     GROUP_BEHIND,
@@ -60,7 +57,7 @@ public record PruneReason(Kind kind, String consumer, String topic, String probl
     /** A request to Kafka failed or timed out. */
     KAFKA_UNREADABLE,
 
-    /** The inbox has rows of a consumer that was not named as a source. */
+    /** The inbox has rows of a consumer that was not named with {@link InboxPruner.Builder#source}. */
     CONSUMER_UNKNOWN
   }
 

@@ -3,11 +3,9 @@ package org.outboxconnect.client.consumer;
 /**
  * What a redrive has done.
  *
- * @param applied records that were applied now
- * @param duplicates records that had already been applied, by any consumer instance or redrive;
- *     their rows are deleted too
- * @param failed records that failed again, or can't be read
- * @param left rows that remain in {@code inbox_parked}: records that failed, wait behind a failed
- *     one, were dead-lettered during the redrive, or are no longer in the dead-letter topic
+ * @param applied the number of records that this redrive has applied
+ * @param duplicates the number of records that a consumer instance or a redrive had already applied. The redrive deletes the rows of both applied and duplicate records from {@code inbox_parked}, the table that lists the dead letters
+ * @param failed the number of records that failed again or cannot be read
+ * @param left the number of rows that remain in {@code inbox_parked}. A row remains if its record failed, waits behind a failed record with the same key, was dead-lettered during the redrive, or is missing from the dead-letter topic
  */
 public record RedriveResult(int applied, int duplicates, int failed, long left) {}

@@ -8,8 +8,7 @@ package org.outboxconnect.client.consumer;
 public enum TransactionPer {
 
   /**
-   * All records of a poll, however long they take. When one of them fails, they are handled one by
-   * one.
+   * One transaction applies all records of a poll, however long that takes. If one of the records fails, the records are handled again one by one.
    */
   BATCH,
 

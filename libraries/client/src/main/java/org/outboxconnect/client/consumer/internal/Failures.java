@@ -30,7 +30,7 @@ public final class Failures {
         + SqlStates.of(failure).map(" (SQLSTATE %s)"::formatted).orElse("");
   }
 
-  /** The problem of an {@link UnreadablePayloadException} among the causes, if there is one. */
+  /** Returns the message of the first {@link UnreadablePayloadException} among the failure's causes. The result is empty if there is no such cause. */
   public static Optional<String> unreadable(Throwable failure) {
     return Causes.of(failure, UnreadablePayloadException.class)
         .findFirst()
@@ -47,7 +47,7 @@ public final class Failures {
                     || cause instanceof NoRouteToHostException
                     || cause instanceof UnknownHostException
                     || cause instanceof UnresolvedAddressException
-                    // The JDK's HttpClient, Apache's and others each have a class of this name.
+                    // Match by name, because several HTTP clients, including the JDK's and Apache's, each have their own exception class with this suffix.
                     || cause.getClass().getName().endsWith("ConnectTimeoutException")
                     || (cause instanceof SocketTimeoutException
                         && "connect timed out".equalsIgnoreCase(cause.getMessage())));

@@ -3,8 +3,7 @@ package org.outboxconnect.client.consumer.internal;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 
 /**
- * Checks the version of kafka-clients. It tests for a class instead of a version string, which
- * vendors' builds change.
+ * Checks the version of kafka-clients. It tests for the class {@code GroupProtocol}, which older versions lack. Parsing the version string would be unreliable, because vendors change that string in their builds.
  */
 public final class KafkaVersion {
 

@@ -17,17 +17,17 @@ public final class Stop {
     requested.countDown();
   }
 
-  /** Whether there is a request. */
+  /** Whether a stop has been requested. */
   public boolean isRequested() {
     return requested.getCount() == 0;
   }
 
-  /** Clears the request. Must not be called during a pause. */
+  /** Clears the stop request. This must not be called while a thread sleeps in {@link #pause} or {@link #await}. */
   public void reset() {
     requested = new CountDownLatch(1);
   }
 
-  /** Sleeps. Throws {@link Stopped} on a request or an interrupt, and keeps the interrupt flag. */
+  /** Sleeps for the duration. Throws {@link Stopped} if a stop is requested or the thread is interrupted. After an interrupt, the thread's interrupt flag stays set. */
   public void pause(Duration duration) {
     if (await(duration)) {
       throw new Stopped();
@@ -44,7 +44,7 @@ public final class Stop {
     }
   }
 
-  /** Throws {@link Stopped} if there is a request. */
+  /** Throws {@link Stopped} if a stop has been requested. */
   public void check() {
     if (isRequested()) {
       throw new Stopped();

@@ -70,9 +70,9 @@ public final class DeadLetterReader {
     while (ends.entrySet().stream()
         .anyMatch(end -> consumer.position(end.getKey()) < end.getValue())) {
       ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
-      if (records
-          .isEmpty()) { // Lower the end offsets if the topic has been recreated meanwhile, because
-        // the reader would never reach the old ones.
+      // After an empty poll, ask for the end offsets again, and keep the lower values. If the topic
+      // has been recreated meanwhile, the reader would never reach the old end offsets.
+      if (records.isEmpty()) {
         consumer.endOffsets(partitions).forEach((each, end) -> ends.merge(each, end, Math::min));
       }
       for (ConsumerRecord<byte[], byte[]> record : records) {
@@ -81,7 +81,7 @@ public final class DeadLetterReader {
     }
   }
 
-  /** The record at its original position; empty if this consumer did not dead-letter it. */
+  /** Returns a copy of the dead letter with the topic, partition and offset that it had in its source topic. The result is empty if this consumer did not write the dead letter. */
   private static Optional<ConsumerRecord<byte[], byte[]>> original(
       String consumer, ConsumerRecord<byte[], byte[]> dead) {
     String topic = header(dead, "topic");

@@ -28,7 +28,7 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.internal.RecordIds;
 
-/** Writes dead letters, connecting on first use. Not thread-safe. */
+/** Sends dead letters to the consumer's dead-letter topic. The Kafka producer is created on first use. Not thread-safe. */
 public final class DeadLetterTopic implements AutoCloseable {
 
   /**
@@ -39,9 +39,9 @@ public final class DeadLetterTopic implements AutoCloseable {
 
   private static final Logger LOG = System.getLogger(DeadLetterTopic.class.getName());
 
-  private static final Duration CLOSE_TIMEOUT =
-      Duration.ofSeconds(
-          5); // A short timeout is enough, because send waits for the brokers' acknowledgements.
+  // How long to wait for the producer to close. A short timeout is enough, because the method send
+  // has already waited for the brokers' acknowledgements.
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   private final Settings settings;
   private @Nullable Producer<byte[], byte[]> producer;
@@ -54,8 +54,8 @@ public final class DeadLetterTopic implements AutoCloseable {
   /**
    * Sends the records in order, retrying while the brokers are unavailable.
    *
-   * @throws InboxConsumerException if the brokers reject one
-   * @throws Stopped after a request on {@code stop}; some may have been sent
+   * @throws InboxConsumerException if the brokers reject a record
+   * @throws Stopped if a stop is requested through {@code stop}; some of the records may have been sent
    */
   public void send(List<DeadLetter> letters, Stop stop) {
     for (int failures = 1; ; failures++) {
@@ -115,9 +115,9 @@ public final class DeadLetterTopic implements AutoCloseable {
     add(headers, "topic", raw.topic());
     add(headers, "partition", Integer.toString(raw.partition()));
     add(headers, "offset", Long.toString(raw.offset()));
-    if (RecordIds.eventId(raw.headers())
-        == null) { // A record without an event ID can be identified by its position and timestamp,
-      // so keep the original timestamp.
+    // Store the original timestamp of a record that has no event ID. The ID of such a record can be
+    // derived from its position and timestamp, and a redrive must derive the same ID.
+    if (RecordIds.eventId(raw.headers()) == null) {
       add(headers, "timestamp", Long.toString(raw.timestamp()));
     }
     add(headers, "attempts", Integer.toString(letter.attempts()));

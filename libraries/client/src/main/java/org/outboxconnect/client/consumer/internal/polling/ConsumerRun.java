@@ -25,7 +25,7 @@ import org.outboxconnect.client.consumer.internal.Stop;
 import org.outboxconnect.client.consumer.internal.Stopped;
 import org.outboxconnect.client.consumer.internal.processing.Worker;
 
-/** The life cycle of a consumer. Only {@link #close} and {@link #state} are thread-safe. */
+/** Runs an inbox consumer from start to shutdown: it connects to Kafka, runs the {@link PollLoop}, and closes the clients. Only {@link #close} and {@link #state} are thread-safe. */
 public final class ConsumerRun {
 
   private static final Logger LOG =
@@ -34,8 +34,7 @@ public final class ConsumerRun {
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
 
-  // How many times to look for the dead-letter topic before it counts as missing. One look is not
-  // enough, because a broker may learn of a new topic only after its creation has been confirmed.
+  // How many times to look for the dead-letter topic before it counts as missing. One check is not enough, because a broker may learn of a new topic only after its creation has been confirmed.
   private static final int NEW_TOPIC_CHECKS = 20;
   private static final Duration NEW_TOPIC_INTERVAL = Duration.ofMillis(250);
   private static final Duration FIRST_WARNING = Duration.ofSeconds(5);
@@ -55,7 +54,7 @@ public final class ConsumerRun {
     this.settings = settings;
   }
 
-  /** Processes records on this thread until it is closed. */
+  /** Processes records on the calling thread until {@link #close} is called. */
   public void run() {
     if (!poller.compareAndSet(null, Thread.currentThread())) {
       throw new IllegalStateException(
@@ -110,17 +109,17 @@ public final class ConsumerRun {
       try {
         loop.shutDown();
       } catch (RuntimeException e) {
-        if (!e.equals(
-            failure)) { // Kafka can throw the same exception object again, and addSuppressed
-          // rejects the exception itself.
+        // During the shutdown, Kafka can throw the same exception object again. Skip that object,
+        // because addSuppressed throws if an exception is added to itself.
+        if (!e.equals(failure)) {
           failure.addSuppressed(e);
         }
       }
       throw failure;
     }
-    interrupted |=
-        Thread.interrupted(); // Clear the interrupt flag, so that it does not disturb the shutdown.
-    // run() sets it again afterwards.
+    // Clear the interrupt flag, so that it does not disturb the shutdown. The method run sets the
+    // flag again afterwards.
+    interrupted |= Thread.interrupted();
     loop.shutDown();
     LOG.log(Level.INFO, "Inbox consumer [{0}] has stopped", settings.name());
   }
@@ -145,8 +144,7 @@ public final class ConsumerRun {
   }
 
   /**
-   * Waits for the brokers, and fails if the dead-letter topic is missing. That is better than
-   * failing at the first dead letter.
+   * Waits for the brokers, and fails if the dead-letter topic is missing. Without this check at startup, the consumer would fail only when it sends its first dead letter.
    */
   private void requireDeadLetterTopic(
       Consumer<byte[], byte[]> consumer, TopicIdentities identities) {

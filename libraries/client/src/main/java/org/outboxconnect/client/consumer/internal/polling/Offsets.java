@@ -18,7 +18,7 @@ import org.outboxconnect.client.consumer.internal.Failures;
 import org.outboxconnect.client.consumer.internal.polling.Bookmark.TopicIdentity;
 import org.outboxconnect.client.consumer.internal.processing.Batch;
 
-/** The {@link Bookmark} and the uncommitted offset of each assigned partition. Not thread-safe. */
+/** Tracks and commits the offsets of the assigned partitions. For each partition, it also keeps a {@link Bookmark}, which is committed as the offset's metadata. The bookmark lets the consumer detect a recreated topic or a restored database. Not thread-safe. */
 final class Offsets {
 
   private static final Logger LOG = System.getLogger(Offsets.class.getName());
@@ -38,7 +38,7 @@ final class Offsets {
     this.identities = identities;
   }
 
-  /** Reads the bookmarks of newly assigned partitions, and returns whether there were any. */
+  /** Reads the bookmarks of newly assigned partitions, and returns whether there were any such partitions. */
   boolean load() {
     Set<TopicPartition> assigned = new HashSet<>(consumer.assignment());
     assigned.removeAll(bookmarks.keySet());
@@ -55,7 +55,7 @@ final class Offsets {
     return true;
   }
 
-  /** Returns the partitions whose position belongs to a deleted topic; the caller rewinds them. */
+  /** Returns the partitions whose topic has been deleted and recreated, so that the consumer's position still refers to the old topic. The caller must seek to the beginning of those partitions. */
   Set<TopicPartition> recreated() {
     Map<String, TopicIdentity> current = identities.poll();
     Set<TopicPartition> recreated = new HashSet<>();
@@ -146,9 +146,7 @@ final class Offsets {
   }
 
   /**
-   * Discards the bookmarks of newly assigned partitions, so that they are read again. They can be
-   * stale, because with {@code group.protocol=consumer}, Kafka still lists a partition as assigned
-   * for a short time after revoking it.
+   * Discards the bookmarks of newly assigned partitions, so that they are read again. With {@code group.protocol=consumer}, Kafka still lists a partition as assigned for a short time after revoking it. {@link #load} may have read the partition's bookmark during that time, and that bookmark can be stale when the partition is assigned again.
    */
   void assigned(Collection<TopicPartition> partitions) {
     bookmarks.keySet().removeAll(partitions);

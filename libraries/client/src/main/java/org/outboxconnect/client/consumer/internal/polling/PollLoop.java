@@ -68,7 +68,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     this.closing = closing;
   }
 
-  /** Subscribes, and polls until {@code closing} is requested. */
+  /** Subscribes to the topics, and polls until a stop is requested through {@code closing}. */
   void run() {
     consumer.subscribe(settings.topics(), this);
     while (!closing.isRequested()) {
@@ -95,7 +95,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     try {
       return ofAssigned(consumer.poll(timeout));
     } catch (RetriableException | UnknownMemberIdException | StaleMemberEpochException e) {
-      // The last two exceptions mean that the group removed this member. The next poll rejoins.
+      // UnknownMemberIdException and StaleMemberEpochException mean that the group has removed this consumer. The next poll rejoins the group.
       LOG.log(Level.WARNING, "Polling failed, retrying: {0}", Failures.describe(e));
       closing.pause(settings.backoff().first());
       return ConsumerRecords.empty();
@@ -105,8 +105,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   /**
    * Returns the records, or none of them if some belong to a partition that this consumer has lost.
    * With {@code group.protocol=consumer}, Kafka 4.2 can return such records from the same poll that
-   * reports the loss. If they were passed on, they would be applied before the earlier records that
-   * the worker has just dropped.
+   * reports the loss. Because of the loss, the worker has just dropped its unprocessed records of that partition. If the newly polled records were passed on, they would be applied before those earlier records.
    */
   private ConsumerRecords<byte[], byte[]> ofAssigned(ConsumerRecords<byte[], byte[]> records) {
     if (assigned.containsAll(records.partitions())) {
@@ -117,8 +116,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Starts a batch with the polled records. If there are no records, it may start an empty batch,
-   * in which the worker checks the database. It does so after an assignment, periodically, and at
+   * Starts a batch with the polled records. If there are no records, this method may start an empty batch, in which the worker checks the database, for example for lost transactions. An empty batch is started after an assignment, periodically, and at
    * the worker's request.
    */
   private void begin(ConsumerRecords<byte[], byte[]> records) {
@@ -138,10 +136,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Tells the worker where the logs of the polled partitions end. The worker uses this to know
-   * which records were delayed by an outage of a service that the handler calls. When keys are
-   * processed in parallel, a partition can stay paused for the whole outage, and polls then tell
-   * nothing about it. So this method also asks the brokers from time to time.
+   * Reports the end offsets of the polled partitions to the worker. The worker needs them during an outage of a service that the handler calls, to know which records that outage has delayed. With the setting {@code parallelKeys}, a partition can stay paused for the whole outage, so no poll reveals its end offset. This method therefore also asks the brokers for the end offsets from time to time.
    */
   private void noteLogEnds(Map<TopicPartition, Long> positions) {
     ifAssigned(
@@ -190,8 +185,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   }
 
   /**
-   * Hands the batch to the worker, which prepares it while this thread commits the previous
-   * offsets.
+   * Hands the batch to the worker, which prepares it while this thread commits the offsets of the previous batch. The worker calls the handler only after this method has called {@link Batch#release}.
    */
   private void start(Batch batch) {
     inFlight = batch;
@@ -259,7 +253,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     resume();
   }
 
-  /** Resumes the partitions that the worker can take records of, and returns how long to poll. */
+  /** Resumes the paused partitions for which the worker can accept records, and returns the timeout for the next poll. */
   private Duration resume() {
     Duration timeout = worker.patience().orElse(IDLE_POLL);
     for (TopicPartition partition : new HashSet<>(consumer.paused())) {
@@ -319,8 +313,7 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     if (!isShutDown) {
-      // Wait for running handlers for four fifths of the grace period. The rest is needed to record
-      // the progress of the partitions.
+      // The grace period is the time for which a rebalance waits for the worker. Running handlers get four fifths of it, because the rest is needed to record the progress of the partitions.
       Duration patience = settings.kafka().handlerGracePeriod().multipliedBy(4).dividedBy(5);
       worker.handOver(partitions, patience).ifPresent(open::add);
     }
@@ -345,8 +338,7 @@ final class PollLoop implements ConsumerRebalanceListener {
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
     if (inFlight != null && inFlight.touches(partitions)) {
-      // Make no further attempts on these records. The partitions' new owner makes and counts
-      // its own attempts.
+      // Stop the worker, so that it does not retry the records of the lost partitions. The partitions' new owner makes and counts its own attempts.
       worker.stop();
     }
     forget(partitions);
@@ -371,7 +363,7 @@ final class PollLoop implements ConsumerRebalanceListener {
     worker.forget(partitions);
   }
 
-  /** Waits for the open transactions or cancels them, then commits the finished offsets. */
+  /** Waits for the open transactions or cancels them, then commits the offsets of the processed records. */
   void shutDown() {
     isShutDown = true;
     List<Batch> open = new ArrayList<>();
@@ -379,7 +371,8 @@ final class PollLoop implements ConsumerRebalanceListener {
       open.add(inFlight);
     }
     Set<TopicPartition> all = new HashSet<>(assigned);
-    all.addAll(worker.busyPartitions()); // a handler may still run for a lost partition
+    // Also wait for partitions that are no longer assigned, if a handler is still running for them.
+    all.addAll(worker.busyPartitions());
     worker.handOver(all, UNTIL_CANCELLED).ifPresent(open::add);
     if (!open.isEmpty()) {
       worker.stop();

@@ -20,14 +20,12 @@ import org.outboxconnect.client.internal.InboxDefect;
 import org.outboxconnect.client.internal.TestResets;
 
 /**
- * A batch whose processing has begun. It holds the batch's records, and what the tables {@code
- * inbox_progress} and {@code inbox_parked} contained about them at that moment.
+ * A batch whose processing has begun. It holds the batch's records, and what two tables contained about them at that moment. The table {@code inbox_progress} stores how far each partition has been processed, and {@code inbox_parked} lists the dead letters.
  */
 record Begun(Batch batch, List<Received> records, List<Progress> previous, ParkedRecords parked) {
 
   /**
-   * Checks the database, marks the offset ranges in {@code inbox_progress} as being processed, and
-   * looks up the records' dead letters.
+   * Marks the offset ranges in {@code inbox_progress} as in flight, checks that the database has not lost transactions, and looks up the dead letters that affect the records.
    *
    * @throws Restored if the database has lost transactions; the batch then lists the partitions
    *     that must be read again
@@ -70,8 +68,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     List<Progress> behind = new ArrayList<>();
     for (Progress row : previous) {
       Long mirrored = batch.mirroredCheckpoint(row.partition());
-      // A partition without a row is not behind if its topic was mirrored from another Kafka
-      // cluster under a new name, and the database has reached the checkpoint under the old name.
+      // A partition is behind if its progress is below its checkpoint, with one exception. A topic that was mirrored from another Kafka cluster under a new name has no row in inbox_progress yet (run() is null). Its partition is not behind if the row under the old name has reached the checkpoint.
       if (row.unfinished().first() < batch.checkpoint(row.partition())
           && !(row.run() == null
               && mirrored != null
@@ -102,7 +99,7 @@ record Begun(Batch batch, List<Received> records, List<Progress> previous, Parke
     return !parked.isEmpty() || records.stream().anyMatch(Received.Unreadable.class::isInstance);
   }
 
-  /** Whether the database has any dead letter, for which an operator can have requested a retry. */
+  /** Whether the database has any dead letter. Only then does the consumer need to check whether an operator has requested a redrive. */
   boolean anyParked() {
     return previous.stream().anyMatch(Progress::anyParked);
   }
