@@ -57,7 +57,7 @@ public final class DynamoDbOutbox {
   private final OutboxWriter rules;
 
   /**
-   * The aggregates whose counter is below a stored event, with the sequence number of that event.
+   * The aggregates whose counter is lower than the sequence number of one of their stored events, as can happen after a restore. Each aggregate is mapped to that sequence number.
    */
   private final Map<String, Long> behind = new ConcurrentHashMap<>();
 
@@ -75,16 +75,14 @@ public final class DynamoDbOutbox {
   /**
    * Creates a writer for a table such as {@code shop.outbox}, with the given settings.
    *
-   * @param rules supplies the payload limit, payload store, topic pattern and trace context. Its
-   *     table, mode and locking do not apply
+   * @param rules a writer that is used only for its settings: the payload limit, the storage for large payloads, the topic pattern and the trace context. Its settings for the table, the write mode and locking are ignored
    */
   public static DynamoDbOutbox of(DynamoDbClient client, String table, OutboxWriter rules) {
     return new DynamoDbOutbox(client, table, rules);
   }
 
   /**
-   * Runs the caller's transaction with these events. If another writer of one of their aggregates
-   * was faster, or the transaction was throttled, it tries again up to 11 times.
+   * Runs the caller's transaction with these events. If a concurrent writer has appended to one of the same aggregates first, or if DynamoDB has throttled the transaction, this method retries up to 11 times.
    *
    * @param request the caller's transaction. It must not have a client request token, because each
    *     attempt writes different items.
@@ -115,8 +113,7 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Reads the counters, and returns the caller's request with the events after its own actions.
-   * <b>Send the request that it returns.</b>
+   * Returns a copy of the caller's request in which the events follow the caller's own actions. This method reads the aggregates' counters, but writes nothing. <b>Send the request that it returns.</b>
    *
    * @throws IllegalArgumentException if the transaction would exceed DynamoDB's limits
    * @throws org.outboxconnect.client.InvalidEventException if an event cannot be delivered
@@ -178,10 +175,7 @@ public final class DynamoDbOutbox {
   }
 
   /**
-   * Queries the highest sequence number that is stored for an aggregate. Without the privilege to
-   * query, it returns {@code known}, which is the highest number that the previous attempt found to
-   * be taken. Each attempt then skips at least the numbers with which the previous attempt
-   * collided.
+   * Queries the highest sequence number that is stored for an aggregate. If the writer lacks the privilege to query, this method returns {@code known}, which is the highest number that the previous attempt to write found to be taken. The retries still make progress in that case, because each attempt skips at least the numbers with which the previous attempt collided.
    */
   private long highestStored(String aggregate, long known) {
     try {
@@ -230,7 +224,7 @@ public final class DynamoDbOutbox {
                     .removeAll(
                         List.of(
                             StoredForm.AGGREGATE_TYPE,
-                            // the key already holds the aggregate's type and ID
+                            // Omit the aggregate's type and ID, which the key already holds.
                             StoredForm.AGGREGATE_ID));
                 item.putAll(Map.of(StoredForm.ID, fromS(row.id()), StoredForm.CREATED_AT, now));
                 actions.add(Attributes.insert(table, item));

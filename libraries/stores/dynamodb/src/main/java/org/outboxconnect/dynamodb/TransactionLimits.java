@@ -22,8 +22,7 @@ final class TransactionLimits {
   }
 
   /**
-   * Checks the number of actions and their size. The size is a lower bound, because only DynamoDB
-   * knows the items that the caller updates.
+   * Checks the number of actions and their size. The computed size is only a lower bound, because it omits the existing items that the caller updates. Only DynamoDB knows their size.
    */
   static void require(List<TransactWriteItem> actions) {
     requireCount(actions.size());

@@ -19,15 +19,14 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.Replays;
 
 /**
- * Administers one outbox in a document store. The ages that it reports compare this machine's clock
- * with times from the clocks of the writers and relays.
+ * Administers one outbox in a document store. It computes ages by comparing this machine's clock with times that the writers and relays have stored, so a difference between their clocks affects the ages.
  */
 final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
     implements OutboxAdmin {
 
   static final Selection EVERYTHING = new Selection(null, null, null, null, null, null);
 
-  /** The maximum number of waiting events that are counted. Each one can cost a read. */
+  /** The maximum number of waiting events that are counted. Counting is limited because each counted event can cost one read in the store. */
   static final int MAX_COUNTED = 10_000;
 
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
@@ -70,8 +69,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * Counts the unpublished events. It scans the collection, because an index can lag and omits
-   * invalid events.
+   * Counts the unpublished events. This method scans the whole collection instead of using the index of unpublished events, because that index can lag and omits invalid events.
    */
   @Override
   public long undelivered() {
@@ -122,8 +120,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * Returns the relays that hold buckets and have renewed their lease recently. A relay that has
-   * died stays listed until another relay removes it, so being listed does not prove that a relay
+   * Returns the relays that hold buckets and have recently renewed their {@link Lease}, which is their claim to those buckets. A relay that has died stays listed in the {@link SharedState} until another relay removes it, so being listed does not prove that a relay
    * is running.
    */
   static List<SharedState.Member> running(SharedState state) {
@@ -139,9 +136,7 @@ final class DocumentOutboxAdmin extends DocumentInstallable<EventCollection>
   }
 
   /**
-   * The age of the oldest waiting event that matches {@code counts}. If the list was cut off at
-   * {@link #MAX_COUNTED}, the store is queried for that event, because the list is in the order of
-   * the sequence numbers and may lack that event.
+   * The age of the oldest waiting event that matches {@code counts}. The list {@code waiting} is ordered by sequence number and not by age. If it was cut off at {@link #MAX_COUNTED}, it may therefore lack the oldest event, so this method queries the store for that event instead.
    */
   private Duration oldestAge(List<Item> waiting, Predicate<Item> counts) {
     Stream<Item> candidates =

@@ -97,8 +97,7 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Releases parked events for a retry. The entries are read again for each attempt to update the
-   * {@link SharedState}, and the attempt fails if an entry has changed since it was read.
+   * Releases parked events, so that the relay retries them. The changed entries are stored by a compare-and-swap of the {@link SharedState}, which fails if an entry has changed since it was read. Each attempt at that swap therefore reads the entries again.
    */
   @Override
   public void release(List<String> ids) {
@@ -120,8 +119,7 @@ record DocumentParkedEvents(DocumentOutboxAdmin admin) implements ParkedEvents {
   }
 
   /**
-   * Marks events as discarded, and removes their parked entries. The mark comes first, because an
-   * unpublished event without its entry would be sent.
+   * Marks events as discarded, and removes their parked entries. The events are marked first. In the opposite order, an event would briefly be neither parked nor discarded, and the relay would send it.
    */
   void discardItems(List<Item> items) {
     Instant now = Instant.now();

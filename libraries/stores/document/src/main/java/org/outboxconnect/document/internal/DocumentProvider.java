@@ -31,17 +31,17 @@ public abstract class DocumentProvider implements StoreProvider, StoreAdminProvi
   }
 
   /**
-   * Returns a supplier of clients for an address.
+   * Returns a supplier that creates database clients for the given address.
    *
    * @param timeout the time limit of one operation
    * @throws IllegalArgumentException if the address is invalid
    */
   protected abstract Supplier<DocumentDatabase> clients(Address address, Duration timeout);
 
-  /** Classifies an exception of the SDK. */
+  /** Determines the kind of failure that an exception of the database vendor's SDK stands for. */
   protected abstract Failure classify(RuntimeException failure);
 
-  /** What users are told about an exception of the SDK. */
+  /** Returns the message and the hint that users see for an exception of the vendor's SDK. */
   protected Hinted describe(RuntimeException failure) {
     return failure instanceof Hinted.Failure known
         ? known.hinted()

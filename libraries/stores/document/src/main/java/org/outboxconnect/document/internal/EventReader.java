@@ -20,13 +20,13 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * Reads the unpublished events in passes. A pass is one {@link EventCollection#pending} cursor,
- * which can span many reads, so a backlog is listed once. If the cursor lists events without their
- * payloads and headers, these are fetched for each batch, and that fetch also drops the events that
- * have been published meanwhile. Only the first complete pass after a {@link StoreSession#rescan}
- * lists <i>held</i> events, which are waiting events that have been moved out of the range that
- * normal passes read. A pass that lasts longer than its snapshot stays valid is ended, and the next
- * pass lists only the aggregates with the oldest events.
+ * Reads the unpublished events in passes. A pass is one run through an {@link EventCollection#pending} cursor. It can span many calls of {@code read}, so that a backlog is listed only once.
+ *
+ * <p>If the cursor lists events without their payloads and headers, the reader fetches that content for each batch. The fetch also drops the events that have been published meanwhile.
+ *
+ * <p>A <i>held</i> event is a waiting event that has been moved out of the range that normal passes read. Only the first complete pass after a {@link StoreSession#rescan} lists held events.
+ *
+ * <p>A cursor reads from a snapshot that stays valid for a limited time. The reader ends a pass that exceeds this time. The next pass then lists only the aggregates with the oldest events.
  */
 final class EventReader implements AutoCloseable {
 
@@ -40,7 +40,7 @@ final class EventReader implements AutoCloseable {
   private final boolean isMetered;
 
   /**
-   * The events that the relay is tracking, such as those in flight or parked, without content. The
+   * The stored item of each event that the relay is tracking, such as an event that is in flight or parked. The items have no payload or headers. The
    * thread that marks events as published reads this map too.
    */
   private final Map<Event, Item> items = new ConcurrentHashMap<>();
@@ -52,8 +52,7 @@ final class EventReader implements AutoCloseable {
   private final Map<Event, Item> heldBack = new HashMap<>();
 
   /**
-   * The events that the relay was tracking when the pass began. The pass can list them although
-   * they have been published since.
+   * The events that the relay was tracking when the pass began. The pass can still list such an event after it has been published, so the event is fetched again before it is returned.
    */
   private Set<Event> knownAtStart = Set.of();
 
@@ -119,7 +118,7 @@ final class EventReader implements AutoCloseable {
         List.copyOf(heldBack.keySet()));
   }
 
-  /** Whether to begin a new pass. Where reads cost money, an idle relay skips most polls. */
+  /** Whether to begin a new pass. If the store charges for each read, an idle relay skips most polls. */
   private boolean isDue() {
     return feed.takeNews()
         || !isMetered
@@ -197,7 +196,7 @@ final class EventReader implements AutoCloseable {
     items.put(item.event(), item.withoutContent());
   }
 
-  /** Returns the remembered items of these events. Thread-safe. */
+  /** Returns the stored items of these events, which the relay must be tracking. Thread-safe. */
   List<Item> itemsOf(List<Event> events) {
     return events.stream().map(event -> requireNonNull(items.get(event), event::toString)).toList();
   }

@@ -9,8 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the store's change feed on a thread of its own. The feed only says when to read, so its
- * failure delays events and loses none.
+ * Follows the store's change feed on a thread of its own. The feed only notifies the relay that there are new events, and the relay then reads them from the outbox. A failure of the feed therefore delays events, but loses none.
  */
 final class Feed implements AutoCloseable {
 
@@ -77,7 +76,7 @@ final class Feed implements AutoCloseable {
     return isWorking;
   }
 
-  /** Whether the feed has signalled since the last call. */
+  /** Whether the feed has reported that there may be new events since the last call. */
   boolean takeNews() {
     return hasNews.getAndSet(false);
   }

@@ -23,7 +23,7 @@ import org.outboxconnect.storeadmin.ReplayHeaders;
  *     any other time
  * @param isHeld whether a relay has moved it out of the range that normal polls read, because it
  *     has to wait
- * @param size an estimate of its content's length
+ * @param size the estimated length of the event's payload and headers
  * @param invalidField the name of an invalid field; null if all fields that were read are valid
  */
 public record Item(
@@ -44,22 +44,20 @@ public record Item(
   private static final long UNKNOWN_SIZE = 100_000;
 
   /**
-   * The cap on the {@code size} that a writer has stored, because the relay parks events that are
-   * too large, and a wrong value must not cause that.
+   * The highest value that is accepted from the field {@code size}, which the writer has stored. A higher value is reduced to this limit. The relay parks events that are too large, and a wrong value in that field must not make it park an event.
    */
   private static final long MAX_CLAIMED_SIZE = 1024 * 1024;
 
   private static final Pattern UUID_TEXT = Pattern.compile(StoredForm.UUID_FORM);
 
-  /** The values of an item: a String, a Number, an Instant, any other object, or null. */
+  /** Gives access to the stored fields of an item. A field's value is a String, a Number, an Instant, any other object, or null. */
   public interface Fields {
     /** Returns the value of a field; null if it is missing or was not read. */
     @Nullable Object get(String name);
   }
 
   /**
-   * Creates an item from its stored fields. An item without a valid ID gets one that derives from
-   * its key, so that operators can name it.
+   * Creates an item from its stored fields. If the item has no valid event ID, an ID is derived from its key, so that operators can name it.
    */
   public static Item of(String key, Fields fields) {
     String id = text(fields, StoredForm.ID);
@@ -98,11 +96,11 @@ public record Item(
             StoredForm.PAYLOAD,
             StoredForm.HEADERS)) {
       Object value = fields.get(name);
+      // Reject only a value that is not a string. A missing field is accepted here, because the relay's validation reports it later.
       if (value != null
           && !(value
               instanceof
-              String)) { // A missing field is accepted here, because the relay's validation reports
-        // it later.
+              String)) {
         return name;
       }
     }
@@ -144,12 +142,12 @@ public record Item(
     return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString();
   }
 
-  /** Whether it waits for the relay. */
+  /** Whether the event is <i>pending</i>, which means that it has a valid bucket and waits for the relay. */
   public boolean isPending() {
     return bucket != NOT_PENDING;
   }
 
-  /** Whether it is pending, or would be if its writer had set the bucket. */
+  /** Whether the event still has to be published. This includes an event that is not pending only because its writer did not store a valid bucket. */
   public boolean isUnpublished() {
     return isPending() || publishedAt == null;
   }
@@ -177,7 +175,7 @@ public record Item(
     return !isPending() && publishedAt != null && !ReplayHeaders.DISCARDED.equals(replay);
   }
 
-  /** The bucket of the event's aggregate, into which a replay puts it. */
+  /** Returns the bucket that is computed from the event's aggregate ID, regardless of the stored bucket. A replay puts the event into this bucket. */
   public int homeBucket() {
     return StoredForm.bucketOf(String.valueOf(event.aggregateId()));
   }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** Helpers for lists of items. */
+/** Helpers for splitting lists, and for fetching stored events ({@link Item}) by their keys. */
 public final class Items {
 
   private Items() {}

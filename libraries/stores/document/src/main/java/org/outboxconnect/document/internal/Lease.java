@@ -16,12 +16,9 @@ import org.outboxconnect.relay.internal.store.Renewal;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * The membership of one relay's session in the {@link SharedState}, which lists the relays and the
- * buckets that each owns. Thread-safe.
+ * A relay's claim to its buckets, which expires unless the relay renews it. Each {@link DocumentSession} of a relay has one lease. The lease is stored as a <i>member</i> of the {@link SharedState}, which lists the sessions and the buckets that each owns. Thread-safe.
  *
- * <p>Expiry does not compare the clocks of different machines. Each member counts its renewals, and
- * another member removes it after seeing the same count for a whole timeout, measured by its own
- * monotonic timer. So a member keeps its buckets for at least a timeout from the start of its last
+ * <p>Expiry does not compare the clocks of different machines. Instead, each member counts its renewals. If another member sees the same count for a whole timeout, it removes the member that has stopped renewing. The observing member measures that timeout with its own monotonic timer. So a member keeps its buckets for at least a timeout from the start of its last
  * renewal.
  */
 final class Lease {
@@ -62,7 +59,7 @@ final class Lease {
         });
   }
 
-  /** Changes the state on the condition that the session has not expired. */
+  /** Applies a change to the shared state, provided that this session's lease has not expired. */
   synchronized SharedState update(BiConsumer<SharedState, SharedState.Member> change) {
     SharedState stored =
         SharedState.update(
@@ -123,8 +120,7 @@ final class Lease {
   }
 
   /**
-   * Proves that the session still owns its buckets. It makes a request only if renewals are
-   * overdue.
+   * Checks that the session still owns its buckets, and throws if it does not. A recent renewal is proof enough, so this method contacts the store only if the renewal is overdue.
    */
   void confirm(String feedProblem) {
     if (hasExpired || nanoTime.getAsLong() - renewedNanos >= timeout.toNanos()) {
@@ -133,8 +129,7 @@ final class Lease {
   }
 
   /**
-   * Joins the relays that share the buckets, and returns this session's share as of the last
-   * renewal. The relay asks every second, so using that cached value saves a read each time.
+   * Joins the relays that share the buckets, and returns this session's share. A share consists of the number of those relays, and this relay's index among them. The result is cached from the last renewal, which saves a read each time, because the relay calls this method every second.
    */
   StoreSession.Share share() {
     if (!isBalanced) {
@@ -164,10 +159,9 @@ final class Lease {
   }
 
   /**
-   * Returns the destinations, which are digests of the topics and the Kafka cluster, that the other
-   * live members have declared. Only this method decides by the members' clocks whether they are
-   * alive. It has to, because a relay that is refused for a different destination does not run long
-   * enough to observe their renewals. The ownership of buckets does not depend on this method.
+   * Returns the destinations that the other live members have declared. A destination is a digest of the topics and the Kafka cluster to which a relay sends events. A relay is refused if its destination conflicts with that of another member.
+   *
+   * <p>This is the only method of the lease that uses the members' clocks to decide whether they are alive. Counting their renewals would not work here, because a refused relay does not run long enough to observe any. The ownership of buckets does not depend on this method.
    */
   Map<Integer, String> destinations() {
     Map<Integer, String> peers = new HashMap<>();
@@ -192,7 +186,7 @@ final class Lease {
     SharedState.update(outbox, state -> state.members.remove(id));
   }
 
-  /** The buckets behind the {@link Fence}, as of the last renewal. */
+  /** Returns the buckets that the {@link Fence} keeps from relays of earlier releases, as of the last renewal. */
   Set<Integer> fenced() {
     return fenced;
   }

@@ -6,12 +6,10 @@ import org.outboxconnect.relay.store.Parked;
 
 /**
  * Named values that are stored with an outbox, such as its version. Each is stored as a {@link
- * ParkedEntry} that has the state {@code RELEASED} and no bucket. This form is needed because every
- * version of Outbox Connect reads all records of the state collection, apart from the {@link
- * SharedState}, as parked entries. Every version ignores an entry of this form.
+ * ParkedEntry} that has the state {@code RELEASED} and no bucket. The values share a collection with the {@link SharedState} and the entries of parked events. Every version of Outbox Connect decodes all records of that collection, apart from the shared state, as parked entries. A value must therefore look like a parked entry, and every version ignores an entry of this form.
  */
 public enum Metadata {
-  /** The version of the stored form. If the value is absent, the version is 1. */
+  /** The version of the layout of the outbox's collections and events ({@link StoredForm}). If the value is absent, the version is 1. */
   VERSION,
   /** How long the application wants published events to be kept. See {@link Retention}. */
   RETENTION,
@@ -40,7 +38,7 @@ public enum Metadata {
     return SharedState.update(outbox, state -> state.putUnnoticed(entry));
   }
 
-  /** Whether nothing is missing, and the stored version is at least this release's. */
+  /** Whether the outbox has all its collections and indexes, and its stored {@link #VERSION} is at least the version that this release installs. */
   public static boolean isCurrent(EventCollection outbox) {
     return outbox.isComplete()
         && outbox.shortcomings().isEmpty()

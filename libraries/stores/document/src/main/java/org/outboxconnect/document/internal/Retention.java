@@ -7,8 +7,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long published events are kept: the retention that the application has stored or the one in
- * the relay's URL, whichever is longer. Thread-safe.
+ * Determines how long published events are kept. The application can store a retention with the outbox, and the relay's URL can specify a retention too. The longer of the two applies. Thread-safe.
  */
 public final class Retention {
   private static final Duration DEFAULT = Duration.ofDays(7);

@@ -19,7 +19,7 @@ import org.outboxconnect.relay.store.Event;
 import org.outboxconnect.relay.store.StoreSession;
 
 /**
- * The names and values that writers, relays and tools agree on. See docs/guides/document-stores.md.
+ * Defines how an outbox is laid out in a document store: the names of the collections and fields, and the values that writers, relays and tools must agree on. See docs/guides/document-stores.md.
  */
 public final class StoredForm {
 
@@ -45,7 +45,7 @@ public final class StoredForm {
    */
   public static final String PENDING = "pending";
 
-  /** True once a relay has moved an unpublished event out of the range that it polls. */
+  /** The field that marks an unpublished event as held. It is true once the event has to wait, and a relay has therefore moved it out of the range that normal polls read. */
   public static final String HELD = "relay_held";
 
   /**
@@ -64,7 +64,7 @@ public final class StoredForm {
    */
   public static final String LAST = "last";
 
-  /** The fields of an event without its content and its ID. */
+  /** The names of the fields that summarize an event. They omit its payload, headers and ID. */
   public static final List<String> SUMMARY =
       List.of(
           AGGREGATE_TYPE,
@@ -83,7 +83,7 @@ public final class StoredForm {
   public static final String STATE_SUFFIX = "_state";
 
   /**
-   * The key of the record that {@link SharedState} is stored in, and that marks an installation.
+   * The key of the record in which the {@link SharedState} is stored. That record also marks the outbox as installed.
    */
   public static final String STATE_KEY = "state";
 
@@ -105,7 +105,7 @@ public final class StoredForm {
     return (int) (checksum.getValue() % StoreSession.BUCKETS);
   }
 
-  /** Groups events by {@link Event#aggregate}, each list in the given order. */
+  /** Groups events by {@link Event#aggregate}. The events of each aggregate keep the order that they have in {@code rows}. */
   public static Map<String, List<OutboxWriter.Row>> byAggregate(List<OutboxWriter.Row> rows) {
     return rows.stream()
         .collect(
@@ -130,7 +130,7 @@ public final class StoredForm {
   }
 
   /**
-   * Returns the name of an outbox without SQL's quotes.
+   * Validates the name of an outbox, and returns it without the double quotes that may surround it as an SQL identifier.
    *
    * @throws IllegalArgumentException if it is invalid or reserved
    */
@@ -147,7 +147,7 @@ public final class StoredForm {
     return name;
   }
 
-  /** The outboxes among the names of collections. */
+  /** Derives the names of outboxes from the given names of collections. An outbox is recognized by its state collection, whose name ends in {@link #STATE_SUFFIX}. */
   public static List<String> outboxesAmong(Stream<String> collections) {
     return collections
         .filter(name -> name.matches("[A-Za-z][\\w-]{2,99}" + STATE_SUFFIX))

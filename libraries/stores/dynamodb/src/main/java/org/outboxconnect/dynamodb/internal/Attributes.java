@@ -21,8 +21,7 @@ import software.amazon.awssdk.services.dynamodb.model.Put;
 import software.amazon.awssdk.services.dynamodb.model.TransactWriteItem;
 
 /**
- * Converts between items and their attributes. An event's key is its aggregate, as {@code type id},
- * and its sequence number.
+ * Converts between stored events ({@link Item}) and DynamoDB's attribute values. An event's key has two parts. The partition key is the aggregate's type and ID, separated by a space. The sort key is the event's sequence number within its aggregate.
  */
 public final class Attributes {
 
@@ -38,10 +37,7 @@ public final class Attributes {
   public static final String CONFLICT = "TransactionConflict";
 
   /**
-   * The offset that is added to the attribute {@code pending}, which holds the bucket, when an
-   * event is held, which means that it has to wait. That moves the event to another partition of
-   * the index of unpublished events, where normal polls do not look. Every release reads only the
-   * low 64 bits of that number, and so still finds the bucket.
+   * The offset that marks an event as held, which means that the event has to wait. The offset is added to the attribute {@code pending}, which normally holds the event's bucket. The new value moves the event to another partition of the index of unpublished events, where normal polls do not look. Every release of Outbox Connect reads only the low 64 bits of {@code pending}, and so still gets the correct bucket.
    */
   private static final BigDecimal HELD = BigDecimal.valueOf(2).pow(64);
 
@@ -92,12 +88,12 @@ public final class Attributes {
     return item.key().split(" ", 2)[1];
   }
 
-  /** Whether this action is a cause of the cancellation. */
+  /** Whether the action that this reason belongs to has caused its transaction to be cancelled. */
   public static boolean hasFailed(CancellationReason reason) {
     return reason.code() != null && !reason.code().equals("None");
   }
 
-  /** Whether a conflict or throttling has cancelled the action. The SDK retries neither. */
+  /** Whether a conflict or throttling has cancelled the action. The AWS SDK does not retry such a cancellation, so the caller has to. */
   public static boolean isTemporary(CancellationReason reason) {
     return Set.of(CONFLICT, "ThrottlingError", "ProvisionedThroughputExceeded")
         .contains(reason.code());

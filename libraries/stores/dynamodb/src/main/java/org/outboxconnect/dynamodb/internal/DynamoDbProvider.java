@@ -63,8 +63,7 @@ public final class DynamoDbProvider extends DocumentProvider {
   }
 
   /**
-   * Describes a failure. For missing credentials, it extracts the profile provider's reason, which
-   * comes late in the SDK's message, after a list of all providers.
+   * Describes a failure. If credentials are missing, the AWS SDK's message lists all its credential providers, and states only near its end why the provider for AWS profiles has failed. This method extracts that reason.
    */
   @Override
   protected Hinted describe(RuntimeException failure) {

@@ -52,8 +52,7 @@ abstract class DynamoDbState extends Tables implements EventCollection {
   }
 
   /**
-   * Reads the shared state. A missing item counts as the initial state, and the first swap creates
-   * it, so tables that other tools have created need no such item.
+   * Reads the shared state. If the table has no item for the state, this method returns the initial state, and the first {@link #swap} creates the item. A table that was created with another tool therefore works without that item.
    */
   @Override
   public Optional<Versioned> state() {

@@ -74,8 +74,7 @@ class Tables implements Definition {
   }
 
   /**
-   * The definitions of an outbox's tables. The state has a table of its own, so that the relays'
-   * frequent renewals of their leases do not appear in the stream of the events table.
+   * The definitions of an outbox's tables. The state has a table of its own, because the relays update it frequently to renew their claim to their buckets. In the events table, those updates would appear in the table's DynamoDB stream.
    */
   static List<CreateTableRequest> outbox(String name) {
     GlobalSecondaryIndex pending =
@@ -219,8 +218,7 @@ class Tables implements Definition {
           "Table [%s] has another key, or lacks its index".formatted(name),
           "choose another prefix in the URL, or compare it with outboxctl install --print-sql");
     }
-    // The events table is recognized by its index. For the state table and the inbox, check a
-    // sample of the items, because many tables of an application have the same keys.
+    // Check that the table belongs to Outbox Connect. For the events table, the index that was checked above proves that. The state table and the inbox have no index, and many tables of an application have the same key schema. So for these two, check a sample of the items.
     boolean isReadable =
         table.tableStatus() != TableStatus.CREATING && table.tableStatus() != TableStatus.DELETING;
     if (!wanted.hasGlobalSecondaryIndexes()

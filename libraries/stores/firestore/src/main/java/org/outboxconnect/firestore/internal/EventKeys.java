@@ -8,9 +8,8 @@ import org.outboxconnect.contract.internal.Hex;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * The IDs of event documents. Event IDs rise with time, which would send all writes to one of
- * Firestore's key ranges, so a document's ID is the event ID with a hash in front. Relays of
- * earlier releases cannot publish such a document. Writers therefore add the hash only if the
+ * Builds the <i>keys</i> of events, which are the IDs of their Firestore documents. A key is the event ID with a hash in front. Event IDs rise with time, so without the hash all writes would go to one of Firestore's key ranges. Relays of
+ * earlier releases cannot publish a document whose key has a hash. Writers therefore add the hash only if the
  * outbox has a <i>switch</i> document (see {@link #switchOf}). Only a new installation gets that
  * document automatically.
  */
@@ -28,7 +27,7 @@ public final class EventKeys {
 
   /**
    * The document that switches an outbox's writers to hashed keys. It is stored in the collection
-   * of the aggregates' sequence counters. Their IDs are hashes, so its ID cannot collide with them.
+   * of the aggregates' sequence counters. The counters' IDs are hashes, so they cannot collide with this document's ID.
    */
   public static DocumentReference switchOf(Firestore firestore, String outbox) {
     return firestore.collection(outbox + StoredForm.COUNTERS_SUFFIX).document("spread-keys");
