@@ -83,7 +83,7 @@ final class MigrationRun {
   }
 
   /**
-   * Applies and commits the next missing transaction, if any. It reads the installed version each
+   * Applies and commits the next {@link MigrationTransaction} that the schema lacks, if there is such a transaction. It reads the installed version each
    * time, because another instance of the application may have applied the next migration
    * meanwhile.
    */
@@ -94,8 +94,7 @@ final class MigrationRun {
     int installed = Math.max(reached, enterSchema());
     List<MigrationTransaction> missing = MigrationTransaction.after(installed, part);
     if (isRetry && !missing.isEmpty()) {
-      // Pause before a retry, so that the writers that the last attempt blocked can continue. The
-      // pause holds the advisory lock, so no other instance can start its own attempt meanwhile.
+      // Pause before a retry, so that the writers that the last attempt blocked can continue. This transaction holds the advisory lock during the pause, so no other instance can start its own attempt meanwhile.
       execute("SELECT pg_catalog.pg_sleep(0.5)");
     }
     Set<String> raised = Set.of();
@@ -114,7 +113,7 @@ final class MigrationRun {
     return new Result(installed, missing.isEmpty() ? installed : missing.get(0).to());
   }
 
-  /** Sets the search path for this transaction, and returns the version in that schema. */
+  /** Puts the schema to migrate on this transaction's search path. Returns the version that is installed in that schema, or 0 if nothing is installed. */
   private int enterSchema() throws SQLException {
     if (schema != null) {
       execute("SET LOCAL search_path = " + quote(schema));
@@ -127,7 +126,7 @@ final class MigrationRun {
         return versions.get(home);
       }
     }
-    // Create the schema only if it is missing, which an empty search path shows. CREATE SCHEMA IF
+    // Create the schema only if it is missing. In that case "path" is empty, because current_schemas() omits schemas that do not exist. CREATE SCHEMA IF
     // NOT EXISTS is not used, because it needs a privilege on the database even if the schema
     // exists.
     if (schema != null && path.isEmpty()) {
@@ -164,8 +163,7 @@ final class MigrationRun {
   }
 
   /**
-   * Adds a hint to a known warning. The released migrations give similar hints themselves, but do
-   * not qualify the function to call with its schema. The added hint does.
+   * Adds a hint to a known warning. The released migrations give similar hints themselves, but their hints name the function to call without its schema. The added hint includes the schema.
    */
   private String withHint(String warning) throws SQLException {
     String home = quote(searchPath().get(0));
@@ -200,7 +198,8 @@ final class MigrationRun {
 
   private @Nullable SQLWarning execute(String sql) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      statement.setEscapeProcessing(false); // braces in the scripts are JSON, not JDBC escapes
+      // Keep the driver from reading the braces in the scripts as JDBC escapes. They are JSON.
+      statement.setEscapeProcessing(false);
       statement.execute(sql);
       return statement.getWarnings();
     }

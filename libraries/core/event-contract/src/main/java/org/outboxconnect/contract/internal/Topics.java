@@ -3,7 +3,7 @@ package org.outboxconnect.contract.internal;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Kafka's rules for topic names, and the rule for aggregate types that follows from them. */
+/** Checks topic names against Kafka's rules. It also checks aggregate types, because an aggregate type becomes part of a topic name. */
 public final class Topics {
 
   /**
@@ -16,7 +16,7 @@ public final class Topics {
 
   private Topics() {}
 
-  /** Why no topic can be named after the aggregate type; null if one can. */
+  /** Returns the reason why the aggregate type cannot be used in a topic name, or null if it can be used. */
   public static @Nullable String faultOfType(@Nullable String type) {
     String missing = Blank.faultOf(type);
     if (type == null || missing != null) {
@@ -30,7 +30,7 @@ public final class Topics {
     return type.equals(".") || type.equals("..") ? "consists of dots" : null;
   }
 
-  /** Whether the name is that of one of Kafka's internal topics, or collides with one. */
+  /** Whether the topic is one of Kafka's internal topics, or has a name that differs from such a topic's name only in dots and underscores. */
   public static boolean isKafkasOwn(String topic) {
     return INTERNAL.contains(metricName(topic));
   }
@@ -63,8 +63,7 @@ public final class Topics {
   }
 
   /**
-   * Whether two topic names are equal apart from dots and underscores. Kafka names metrics after
-   * topics, with underscores for dots, and requires those names to be unique.
+   * Whether two topic names are equal apart from dots and underscores. Kafka does not allow two such topics, because it replaces dots with underscores in the names of a topic's metrics, and those names must be unique.
    */
   public static boolean collide(String one, String other) {
     return metricName(one).equals(metricName(other));

@@ -1,13 +1,12 @@
 package org.outboxconnect.contract.internal;
 
 /**
- * Validates a {@code traceparent} by W3C Trace Context (levels 1 and 2). Outbox Connect only
- * carries contexts from the writer to the consumer: a valid value is passed on unchanged, even one
- * of a future version, and an invalid one is not repaired.
+ * Validates the value of a {@code traceparent} header against W3C Trace Context (levels 1 and 2). Outbox Connect only carries the trace context from the writer to the consumer. It therefore passes a valid value on unchanged, even if the value has a future version, and does not repair an invalid value.
  */
 public final class Traceparent {
 
-  private static final int LENGTH = 55; // 2-32-16-2 digits and three dashes
+  /** The length of a value of version 00: four fields of 2, 32, 16 and 2 hexadecimal digits, separated by three dashes. */
+  private static final int LENGTH = 55;
 
   private Traceparent() {}
 

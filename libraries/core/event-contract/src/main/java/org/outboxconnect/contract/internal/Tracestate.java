@@ -9,23 +9,21 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * What the relay sends for a {@code tracestate} (W3C Trace Context, level 1 or 2). A list with an
- * invalid member or more than 32 members is discarded. A valid list is sent unchanged, except that
- * it loses later members with a repeated key, and whole members beyond 512 characters.
+ * The value that the relay sends for a {@code tracestate} header (W3C Trace Context, level 1 or 2). That header is a comma-separated list of {@code key=value} pairs, called members. A list with an invalid member or more than 32 members is discarded. A valid list is sent unchanged, with two exceptions. A member is dropped if it repeats the key of an earlier member. If the list is longer than 512 characters, whole members are dropped until it fits.
  *
- * @param text what to send; empty for nothing
- * @param valid whether the list is well-formed, which an empty one is
- * @param droppedMembers the members of a valid list that {@code text} lacks
+ * @param text the header value to send; empty if no header is sent
+ * @param valid whether the original list is well-formed; an empty list counts as well-formed
+ * @param droppedMembers how many members of a valid list are missing from {@code text}
  */
 public record Tracestate(String text, boolean valid, int droppedMembers) {
 
-  /** The most members of a valid list (W3C Trace Context Level 1, 3.3.1). */
+  /** The maximum number of members in a valid list (W3C Trace Context Level 1, 3.3.1). */
   static final int MAX_MEMBERS = 32;
 
   /** The length that W3C Trace Context Level 1, 3.3.1.5, expects every vendor to propagate. */
   static final int MAX_LENGTH = 512;
 
-  /** The length above which a member is dropped first (W3C Trace Context Level 1, 3.3.1.5). */
+  /** If a list has to be shortened, members longer than this are dropped first (W3C Trace Context Level 1, 3.3.1.5). */
   private static final int LONG_MEMBER = 128;
 
   private static final int MAX_PART = 256;
@@ -38,20 +36,22 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
     List<String> members = new ArrayList<>();
     Set<String> keys = new HashSet<>();
     int count = 0;
-    int places = 0; // counts empty members too, as the grammar does
+    // "places" counts all members, including empty members, because the W3C grammar counts them towards its limit of 32.
+    int places = 0;
     for (int start = 0, comma; start <= list.length(); start = comma + 1, places++) {
       comma = list.indexOf(',', start);
       comma = comma < 0 ? list.length() : comma;
       String member = Traceparent.trim(list.substring(start, comma));
       if (member.isEmpty()) {
-        continue; // allowed, because some systems add a comma unconditionally
+        // Skip an empty member. It is allowed, because some systems add a comma unconditionally.
+        continue;
       }
       int equals = member.indexOf('=');
       if (!isKey(member, equals) || !isValue(member, equals + 1) || ++count > MAX_MEMBERS) {
         return INVALID;
       }
-      if (keys.add(
-          member.substring(0, equals))) { // For a repeated key, keep the first, newest member.
+      // If a key is repeated, keep only its first member, which is the newest.
+      if (keys.add(member.substring(0, equals))) {
         members.add(member);
       }
     }
@@ -63,7 +63,7 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
         : shortened(members, count);
   }
 
-  /** Whether the list is valid and not empty. */
+  /** Whether the original list was valid and had members, even if all of them have been dropped. */
   public boolean hasMembers() {
     return !text.isEmpty() || droppedMembers > 0;
   }
@@ -132,12 +132,12 @@ public record Tracestate(String text, boolean valid, int droppedMembers) {
   /**
    * Returns the members' indexes in the order in which they are dropped: first the members that are
    * longer than {@link #LONG_MEMBER}, longest first, and then the others. If members rank equally,
-   * the last of them is dropped first, because the newest member leads the list.
+   * the last of them is dropped first, because a tracestate lists its newest members first.
    */
   private static List<Integer> orderOfLeaving(List<String> members) {
+    // Math.max gives the same rank to all members that are not longer than LONG_MEMBER.
     Comparator<Integer> longestFirst =
-        Comparator.comparing(
-            place -> -Math.max(members.get(place).length(), LONG_MEMBER)); // all short members tie
+        Comparator.comparing(place -> -Math.max(members.get(place).length(), LONG_MEMBER));
     return IntStream.range(0, members.size())
         .boxed()
         .sorted(longestFirst.thenComparing(Comparator.reverseOrder()))

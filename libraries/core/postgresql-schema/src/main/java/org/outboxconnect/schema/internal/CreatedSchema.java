@@ -6,7 +6,7 @@ package org.outboxconnect.schema.internal;
  */
 public final class CreatedSchema {
 
-  /** The schema's comment. */
+  /** The text of the {@code COMMENT ON SCHEMA} that serves as the mark. */
   public static final String COMMENT = "Created by Outbox Connect.";
 
   private CreatedSchema() {}

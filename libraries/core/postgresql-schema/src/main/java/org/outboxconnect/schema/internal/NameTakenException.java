@@ -4,7 +4,7 @@ import java.sql.SQLException;
 
 /**
  * Thrown if one of the user's database objects has a name that a migration of Outbox Connect needs.
- * The SQLSTATE is PostgreSQL's for that clash.
+ * The exception has the SQLSTATE that PostgreSQL itself would report for that clash.
  */
 public final class NameTakenException extends SQLException {
 

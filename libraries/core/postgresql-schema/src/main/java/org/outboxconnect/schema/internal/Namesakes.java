@@ -13,10 +13,9 @@ import java.util.stream.Stream;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * The objects in one schema whose names the migrations of Outbox Connect use, whether those
- * migrations or the user created them.
+ * Lists the objects in one schema that have a name which the migrations of Outbox Connect use. Such an object was created either by those migrations or by the user. This class tells the two apart, and finds the user's objects that would obstruct a migration.
  *
- * @param installed the version of the part, the outbox or the inbox, in that schema; 0 for none
+ * @param installed the version of the outbox or the inbox, as {@code part} selects, that is installed in the schema; 0 if it is not installed
  */
 public record Namesakes(SchemaPart part, String schema, int installed, List<SchemaObject> objects) {
 
@@ -29,7 +28,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
       List.of("outbox_write", "outbox_append", "outbox_emit");
 
   /**
-   * The last migration that fails if it cannot generate the write functions. Later ones only warn.
+   * The version of the last migration that fails if it cannot generate the write functions. Later migrations only raise a warning in that case.
    */
   private static final int LAST_TO_NEED_WRITERS = 18;
 
@@ -44,7 +43,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
       Pattern.compile(
           "(?ms)(\\$(?:function|procedure)\\$).*?\\1|--[^\n]*|\\bIS\\s+'.*?';$|phrases CONSTANT.*?]];");
 
-  /** Reads a schema's objects with our names from the catalog. */
+  /** Reads from the catalog those objects of a schema that have a name which the migrations use. */
   public static Namesakes read(Connection connection, SchemaPart part, String schema, int installed)
       throws SQLException {
     List<String> names = part.history().created().stream().map(SchemaObject::name).toList();
@@ -75,16 +74,15 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   private boolean isOurs(SchemaObject object) {
-    if (installed
-        == 0) { // Only leftovers can be ours: routines and a view survive if a tool drops all
-      // tables.
+    if (installed == 0) {
+      // Nothing is installed, so an object can be ours only if it is left over from an earlier installation. Routines and a view remain if a tool drops all tables.
       return (object.isRoutine() || object.kind() == SchemaObject.Kind.VIEW)
           && SchemaHistory.knows(object);
     }
     return part.history().created(0, installed).stream().anyMatch(object::matches);
   }
 
-  /** The user's objects that would make the missing migrations fail, or that they would change. */
+  /** Returns the user's objects that would make the missing migrations fail, or that those migrations would change. */
   public List<SchemaObject> obstacles() {
     List<SchemaObject> missing = part.history().created(installed, part.latest());
     List<String> seized = seizedNames();
@@ -102,10 +100,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
   }
 
   /**
-   * Returns the names whose objects an upgrade would take over. The early outbox migrations, which
-   * are those with an entry in {@link SchemaPart#markers}, change the owner and privileges of every
-   * relation and routine with a name that they introduce, even if it is the user's. A new
-   * installation does not run them.
+   * Returns the names under which an upgrade would take over an object of the user's. This concerns only the early outbox migrations, which are those with an entry in {@link SchemaPart#markers}. Each of them changes the owner and privileges of every relation and routine that has a name which the migration introduces, even if the object belongs to the user. A new installation does not run those migrations.
    */
   private List<String> seizedNames() {
     if (installed == 0 || part == SchemaPart.INBOX) {
@@ -146,7 +141,7 @@ public record Namesakes(SchemaPart part, String schema, int installed, List<Sche
         .collect(Collectors.toSet());
   }
 
-  /** Refuses if there are {@link #obstacles}. */
+  /** Throws if any object of the user's obstructs the missing migrations; see {@link #obstacles}. */
   public void requireNoObstacle() throws NameTakenException {
     List<SchemaObject> obstacles = obstacles();
     if (obstacles.isEmpty()) {

@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A problem that {@code outbox_status} reports.
  *
- * @param code the identifier for programs; a newer schema can have codes that this version lacks
- * @param text the cause and the manual repair, for people
+ * @param code a fixed identifier of the kind of problem, such as {@code slot_missing}. A newer schema can report codes that this release does not know.
+ * @param text a description of the cause, and of how to repair it by hand
  */
 public record OutboxProblem(String code, String text) {
 
   /**
-   * Reads the current row of a query for all columns of any version of {@code outbox_status}.
+   * Reads the problem from the current row of a query that selects all columns of the view {@code outbox_status}. It works with every version of that view.
    *
    * @return null if the outbox has no problem
    */
@@ -37,7 +37,7 @@ public record OutboxProblem(String code, String text) {
     return false;
   }
 
-  /** Whether the slot or publication is missing or broken, and {@code recover} repairs that. */
+  /** Whether the slot or publication is missing or broken, in a way that {@code outboxctl recover} repairs. */
   public boolean needsRecovery() {
     return switch (code) {
       case "slot_retired",
@@ -53,28 +53,28 @@ public record OutboxProblem(String code, String text) {
     };
   }
 
-  /** Whether the relay works, and holds only the events of a topic that it cannot write to. */
+  /** Whether the problem concerns only a topic. The relay then keeps working, but holds the events of that topic because it cannot write to it. */
   public boolean isAboutTopic() {
     return List.of("topic_denied", "topic_missing", "topic_unavailable", "topic_held")
         .contains(code);
   }
 
-  /** Writes an outboxctl command in backticks. */
+  /** Formats an outboxctl command, in backticks, for use in advice to an operator. */
   public interface Command {
 
-    /** Writes the commands without the address of the database or of Kafka Connect. */
+    /** Formats the commands without the address of the database or of Kafka Connect. */
     Command PLAIN = "`outboxctl %s`"::formatted;
 
-    /** Writes a command with its arguments. */
+    /** Formats the outboxctl command that has these arguments. */
     String of(String arguments);
 
-    /** Writes a command that needs the address of Kafka Connect. */
+    /** Formats a command that needs the address of Kafka Connect. */
     default String withConnect(String command, String options) {
       return of(command + " --connect URL " + options);
     }
   }
 
-  /** What to do about fallback rows that wait, in the form of {@link #remedy}. */
+  /** Returns advice on how to get waiting fallback rows published, worded like the result of {@link #remedy()}. */
   public static String remedyForFallbackRows(
       String relay, @Nullable OutboxProblem problem, Command outboxctl) {
     if (problem != null) {
@@ -87,8 +87,7 @@ public record OutboxProblem(String code, String text) {
   }
 
   /**
-   * What to do if outboxctl is available: an imperative without a full stop, with commands in
-   * backticks.
+   * Returns advice on how to fix the problem, for an operator who has outboxctl. The advice is an imperative sentence without a full stop, and has its commands in backticks.
    */
   public String remedy() {
     return remedy(Command.PLAIN);

@@ -64,8 +64,7 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
   }
 
   /**
-   * Returns the objects with these names, grouped by schema, those on the search path first. It
-   * needs no privileges.
+   * Returns the objects with these names, grouped by schema. The schemas on the search path come first. The query needs no privileges.
    */
   public static Map<String, List<SchemaObject>> named(
       Connection connection, Collection<String> names) throws SQLException {
@@ -87,17 +86,17 @@ public record SchemaObject(Kind kind, String name, String arguments, List<String
         List.of((String[]) row.getArray("shape").getArray()));
   }
 
-  /** Whether it is a function or a procedure. */
+  /** Whether this object is a function or a procedure. */
   public boolean isRoutine() {
     return kind == Kind.FUNCTION || kind == Kind.PROCEDURE;
   }
 
-  /** Whether it is a table or a view, each of which also occupies the name of a type. */
+  /** Whether this object is a table or a view. PostgreSQL creates a row type with the same name for such an object, so its name also clashes with that of a type. */
   public boolean isTableOrView() {
     return kind == Kind.TABLE || kind == Kind.VIEW;
   }
 
-  /** Whether it is the object that a migration has created, perhaps with further columns. */
+  /** Whether this object, as found in the database, is the given object that a migration creates. This object may have additional columns. */
   public boolean matches(SchemaObject created) {
     return kind == created.kind
         && name.equals(created.name)

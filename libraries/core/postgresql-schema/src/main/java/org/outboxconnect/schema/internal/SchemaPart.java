@@ -5,12 +5,12 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.outboxconnect.schema.SchemaScripts;
 
-/** The two parts that can be installed, each with its own migrations. */
+/** The two parts of Outbox Connect that can be installed in a database: the outbox and the inbox. Each part has its own migrations. */
 public enum SchemaPart {
   OUTBOX,
   INBOX;
 
-  /** Returns the part that these scripts install. Refuses the {@code admin} files. */
+  /** Returns the part that these scripts install. Throws for {@code ADMIN} and {@code ROLES}, whose scripts are not migrations. */
   public static SchemaPart of(SchemaScripts scripts) {
     return switch (scripts) {
       case OUTBOX -> OUTBOX;
@@ -26,12 +26,12 @@ public enum SchemaPart {
     return this == OUTBOX ? SchemaHistory.OUTBOX : SchemaHistory.INBOX;
   }
 
-  /** The version of its last migration. */
+  /** The version of this part's last migration. */
   public int latest() {
     return history().migrations().size();
   }
 
-  /** The SQL that installs the latest version in a schema that has none. */
+  /** The SQL that installs the latest version in a schema in which this part is not installed yet. */
   public String installation() {
     return SchemaFiles.read("install/" + this + ".sql");
   }
@@ -46,7 +46,7 @@ public enum SchemaPart {
   }
 
   /**
-   * Returns this part's main tables. As long as one of them exists, the installation may have data.
+   * Returns this part's main tables. As long as one of these tables exists, the schema may still contain this part's data.
    */
   public List<String> mainTables() {
     return this == OUTBOX
@@ -96,7 +96,7 @@ public enum SchemaPart {
             "inbox_first_time");
   }
 
-  /** The prefix of its objects, and the name of its main table. */
+  /** Returns {@code outbox} or {@code inbox}. That word is both the name of this part's main table and the prefix of the names of its other objects. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

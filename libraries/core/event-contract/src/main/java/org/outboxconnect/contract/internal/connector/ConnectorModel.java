@@ -15,7 +15,7 @@ import org.outboxconnect.contract.internal.ExplicitTopics;
 import org.outboxconnect.contract.internal.TopicNaming;
 
 /**
- * What the settings of a connector mean, with the defaults of its class.
+ * Interprets the settings of a Kafka Connect connector. For a setting that is missing, it uses the default of the connector's class.
  *
  * @param settings the connector's settings. They may contain secrets, and references to config
  *     providers, which only a Kafka Connect worker can resolve
@@ -24,7 +24,7 @@ public record ConnectorModel(Map<String, String> settings) {
 
   private static final Pattern REFERENCE = Pattern.compile("\\$\\{[^}:]+:[^}]*}");
 
-  /** The connector's class, by its full name or one of Connect's aliases. */
+  /** The kind of connector. It follows from the setting {@code connector.class}, which can hold a full class name or one of the short aliases that Kafka Connect accepts. */
   public enum Kind {
     CDC,
     POLLING,
@@ -32,7 +32,7 @@ public record ConnectorModel(Map<String, String> settings) {
     OTHER
   }
 
-  /** The path of a connector in the REST API. */
+  /** Returns the path of the named connector in Kafka Connect's REST API. */
   public static String path(String connector) {
     return "/connectors/" + URLEncoder.encode(connector, UTF_8).replace("+", "%20");
   }
@@ -42,12 +42,12 @@ public record ConnectorModel(Map<String, String> settings) {
     return REFERENCE.matcher(value).find();
   }
 
-  /** Whether a setting has this value, or could have it once the worker has resolved it. */
+  /** Whether a setting has this value, or refers to a config provider and so could have this value on the worker. */
   public static boolean mayEqual(String setting, String value) {
     return setting.equals(value) || isReference(setting);
   }
 
-  /** The elements of a list. A comma after a backslash belongs to its element. */
+  /** Splits a comma-separated list into its elements. A comma after a backslash is part of an element, not a separator. */
   public static List<String> split(String list) {
     return Arrays.stream(list.split("(?<!\\\\),"))
         .map(String::strip)
@@ -55,13 +55,13 @@ public record ConnectorModel(Map<String, String> settings) {
         .toList();
   }
 
-  /** One setting without surrounding whitespace, or its default. */
+  /** Returns a setting's value without surrounding whitespace, or the fallback if the key is not set. */
   public String setting(String key, String fallback) {
     String value = settings.get(key);
     return value == null ? fallback : value.strip();
   }
 
-  /** The connector's class. */
+  /** Returns the kind of connector that {@code connector.class} names. */
   public Kind kind() {
     return switch (setting("connector.class", "")) {
       case "org.outboxconnect.connect.OutboxCdcSource", "OutboxCdcSource" -> Kind.CDC;
@@ -72,22 +72,22 @@ public record ConnectorModel(Map<String, String> settings) {
     };
   }
 
-  /** Whether it is {@code PollingOutboxSource}. */
+  /** Whether the connector is {@code PollingOutboxSource}. */
   public boolean isPolling() {
     return kind() == Kind.POLLING;
   }
 
-  /** Whether it is Debezium's {@code PostgresConnector}. */
+  /** Whether the connector is Debezium's {@code PostgresConnector}. */
   public boolean isDebezium() {
     return kind() == Kind.DEBEZIUM;
   }
 
-  /** Whether it reads a replication slot. */
+  /** Whether the connector reads a replication slot. */
   public boolean readsSlot() {
     return kind() == Kind.CDC || isDebezium();
   }
 
-  /** Whether it is one of our connectors, or Debezium's with one of our SMTs. */
+  /** Whether the connector belongs to Outbox Connect, or is Debezium's connector with an SMT of Outbox Connect. */
   public boolean isOurs() {
     return isDebezium()
         ? transforms().stream().anyMatch(smt -> smt.type().matches("Outbox(Guard|Headers|Message)"))
@@ -109,7 +109,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return setting("database.dbname", "");
   }
 
-  /** Its slot; empty if it has none. */
+  /** The name of the connector's replication slot; empty if the connector uses no slot. */
   public String slot() {
     return isPolling()
         ? ""
@@ -126,31 +126,30 @@ public record ConnectorModel(Map<String, String> settings) {
     return isOutboxConverter("value.converter");
   }
 
-  /** Whether a converter's key names {@code OutboxConverter}. */
+  /** Whether the setting with this key, such as {@code key.converter}, names {@code OutboxConverter}. */
   public boolean isOutboxConverter(String key) {
     return setting(key, "").matches("(org\\.outboxconnect\\.connect\\.)?Outbox(Converter)?");
   }
 
-  /** The unparsed list of explicit topics, which are the topics that an event may name itself. */
+  /** Returns the unparsed value of the setting {@code explicit.topics}. It lists the topics that an event may name as its destination, in place of the topic of its aggregate type. */
   public String explicitTopics() {
     return setting(ruleKey(ExplicitTopics.KEY), "");
   }
 
-  /** The converters that explicit topics need, and that are not {@code OutboxConverter}. */
+  /** Returns the keys of the converter settings that should name {@code OutboxConverter}, but do not. A connector with {@link #explicitTopics} needs that converter for both keys and values. */
   public List<String> missingConverters() {
     return Stream.of("key.converter", "value.converter")
         .filter(key -> !explicitTopics().isEmpty() && !isOutboxConverter(key))
         .toList();
   }
 
-  /** Whether it publishes binary payloads and tombstones. */
+  /** Whether the connector can publish binary payloads and tombstones. */
   public boolean carriesBytes() {
     return (kind() == Kind.CDC || isPolling()) && hasOutboxConverter();
   }
 
   /**
-   * Whether it has {@code OutboxInterceptor}, which lets its tasks query Kafka with the identity of
-   * their producer.
+   * Whether the connector's producer has the interceptor {@code OutboxInterceptor}. That interceptor lets a task query Kafka with the same identity as the task's producer.
    */
   public boolean hasOutboxInterceptor() {
     return setting("producer.override.interceptor.classes", "").contains("OutboxInterceptor");
@@ -161,7 +160,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return plugins("transforms");
   }
 
-  /** The plugins that {@code transforms} or {@code predicates} lists. */
+  /** Returns the plugins that the given setting lists. That setting is either {@code transforms} or {@code predicates}. */
   public List<Plugin> plugins(String list) {
     return split(setting(list, "")).stream().map(alias -> new Plugin(this, list, alias)).toList();
   }
@@ -181,7 +180,7 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * The topic of an aggregate type, after {@code EventRouter} and each {@code RegexRouter}.
+   * Returns the topic to which the events of an aggregate type are sent. It applies the routing of the SMTs {@code EventRouter} and {@code RegexRouter}, if the connector has them.
    *
    * @throws IllegalArgumentException if a router's settings are invalid or unresolved
    */
@@ -228,14 +227,13 @@ public record ConnectorModel(Map<String, String> settings) {
   }
 
   /**
-   * Why a connector that reads a slot cannot use the policy {@code park}, as a clause for a
-   * message; empty if it can use that policy.
+   * Returns the reason why this connector, which reads a slot, cannot use {@code on.violation=park}. The reason is worded as a clause for an error message. The result is empty if the connector can use that policy.
    */
   public Optional<String> parkingObstacle() {
     return new Routing(this).parkingObstacle();
   }
 
-  /** Whether the chain has no SMT other than ours and {@code EventRouter}. */
+  /** Whether the connector has no SMTs other than those of Outbox Connect and Debezium's {@code EventRouter}. */
   public boolean hasOnlyKnownSmts() {
     return new Routing(this).hasOnlyKnownSmts();
   }
@@ -248,7 +246,7 @@ public record ConnectorModel(Map<String, String> settings) {
     return new Routing(this).isPredictable();
   }
 
-  /** Where the guard sends invalid events, if it quarantines them. */
+  /** The topic to which {@code OutboxGuard} sends invalid events with {@code on.violation=quarantine}. */
   public String quarantineTopic() {
     return setting(ruleKey("quarantine.topic"), "outbox.quarantine");
   }
@@ -265,8 +263,7 @@ public record ConnectorModel(Map<String, String> settings) {
 
   /**
    * Returns the key of the Debezium include or exclude list that filters out this name, if any. An
-   * include list wins over an exclude list. A list that only the worker can resolve, or that
-   * Debezium rejects, leaves out nothing.
+   * include list wins over an exclude list. The result is empty if the list refers to a config provider, which only the worker can resolve, or if the list has an invalid pattern, which Debezium rejects.
    *
    * @param level {@code schema}, {@code table} or {@code message.prefix}
    */
@@ -285,7 +282,7 @@ public record ConnectorModel(Map<String, String> settings) {
   /**
    * Whether one of the regular expressions in a list matches the whole name, as in Debezium.
    *
-   * @throws java.util.regex.PatternSyntaxException if one is invalid
+   * @throws java.util.regex.PatternSyntaxException if a regular expression is invalid
    */
   public static boolean lists(String patterns, String name) {
     return split(patterns).stream()
@@ -298,7 +295,7 @@ public record ConnectorModel(Map<String, String> settings) {
    *
    * @param server the value of {@code server} in the offset's source partition, which is the {@code
    *     topic.prefix} under which the offset was stored
-   * @param offsets how many offsets the connector has
+   * @param offsets how many offsets Connect has stored for the connector. If the current {@code topic.prefix} is unknown, an offset is assumed to apply only if no other offset is stored.
    */
   public boolean resumesFrom(@Nullable String server, int offsets) {
     String prefix = setting("topic.prefix", "");

@@ -6,35 +6,35 @@ import java.util.TreeMap;
 /**
  * An SMT or a predicate of a connector.
  *
- * @param list {@code transforms} or {@code predicates}
+ * @param list the connector's setting that lists the plugin's alias: {@code transforms} or {@code predicates}
  */
 public record Plugin(ConnectorModel connector, String list, String alias) {
 
-  /** The type of Debezium's outbox router. */
+  /** The simple class name of Debezium's SMT that routes outbox events to topics. */
   public static final String ROUTER = "EventRouter";
 
-  /** The simple class name, which Connect accepts as an alias; empty if it is unknown. */
+  /** Returns the plugin's simple class name, which Connect also accepts in place of the full name. The result is empty if the class is not set, or comes from a config provider. */
   public String type() {
     String type = setting("type", "");
     return ConnectorModel.isReference(type) ? "" : type.substring(type.lastIndexOf('.') + 1);
   }
 
-  /** What its keys start with, such as {@code transforms.guard.}. */
+  /** The prefix of this plugin's keys in the connector's settings, such as {@code transforms.guard.}. */
   public String prefix() {
     return list + "." + alias + ".";
   }
 
-  /** The connector's key for one of its settings. */
+  /** Returns the full key, with the {@link #prefix}, of one of this plugin's settings. */
   public String key(String name) {
     return prefix() + name;
   }
 
-  /** One of its settings, or the default. */
+  /** Returns the value of one of this plugin's settings, or the fallback if it is not set. */
   public String setting(String name, String fallback) {
     return connector.setting(key(name), fallback);
   }
 
-  /** The predicate of an SMT. Its type is empty if there is none. */
+  /** Returns this SMT's predicate. If the SMT has no predicate, the result has an empty {@link #type}. */
   public Plugin predicate() {
     return new Plugin(connector, "predicates", setting("predicate", ""));
   }

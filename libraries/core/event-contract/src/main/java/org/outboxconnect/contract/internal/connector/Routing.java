@@ -41,9 +41,7 @@ record Routing(ConnectorModel connector) {
   }
 
   /**
-   * Whether the SMT's type or settings show that it chooses topics or partitions. This check misses
-   * a rerouting SMT whose class name does not show that, but the running task detects such an SMT
-   * too.
+   * Whether the SMT's type or settings show that it chooses topics or partitions. The check relies on class names such as {@code RegexRouter}, so it misses an SMT that reroutes under an unrelated name. The task detects such an SMT later, while it is running.
    */
   private static boolean reroutes(Plugin smt) {
     return smt.type().equals(Plugin.ROUTER)

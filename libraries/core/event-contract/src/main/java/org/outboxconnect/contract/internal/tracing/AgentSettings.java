@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * Reads the {@code otel.instrumentation.*} settings of OpenTelemetry's Java agent.
  *
- * @param global the agent's {@code OpenTelemetry}
+ * @param global the agent's global instance of the interface {@code OpenTelemetry}
  */
 record AgentSettings(ApiCopy api, Object global) {
 
@@ -19,7 +19,7 @@ record AgentSettings(ApiCopy api, Object global) {
    */
   private static final List<String> KAFKA = List.of("kafka-clients", "kafka-clients-0.11", "kafka");
 
-  /** Whether the agent adds headers to the records of a {@code KafkaProducer}. */
+  /** Whether the agent adds trace headers to the records of a {@code KafkaProducer}. */
   boolean propagatesThroughKafka() throws ReflectiveOperationException {
     for (String name : KAFKA) {
       Optional<Boolean> isEnabled = flag(name, "enabled");

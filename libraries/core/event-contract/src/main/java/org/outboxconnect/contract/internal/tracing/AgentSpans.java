@@ -32,7 +32,7 @@ public final class AgentSpans {
   /**
    * Looks up the agent's tracer, and every method that this class calls.
    *
-   * @param global the agent's {@code OpenTelemetry}
+   * @param global the agent's global instance of the interface {@code OpenTelemetry}
    */
   AgentSpans(ApiCopy api, Contexts contexts, Object global) throws ReflectiveOperationException {
     this.contexts = contexts;
@@ -67,10 +67,10 @@ public final class AgentSpans {
   }
 
   /**
-   * Starts the span of a record that is being handled.
+   * Starts the span in which a consumer handles a record.
    *
    * @param attributes the span's attributes, each a string or a long
-   * @param continuesTrace false to start a new trace, with a link to the one in the headers
+   * @param continuesTrace true to continue the trace that the headers name; false to start a new trace that only links to that trace
    */
   public Span consumer(
       String name,
@@ -86,7 +86,7 @@ public final class AgentSpans {
     return new Span(call(start, builder), contexts.withBaggage(writer, headers));
   }
 
-  /** Starts the span of a record that is being sent, as a child of the current one. */
+  /** Starts the span of a record that is being sent, as a child of the current span. */
   public Span producer(String name, Map<String, Object> attributes) {
     return new Span(call(start, builder(name, producerKind, attributes)), contexts.current());
   }
@@ -98,7 +98,7 @@ public final class AgentSpans {
     return builder;
   }
 
-  /** A span that is current on the calling thread until it is closed, which ends it. */
+  /** A span that is the current span of the thread that started it. Closing this object ends the span. */
   public final class Span implements Scope {
 
     private final Object span;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Gives reflective access to the classes of one copy of OpenTelemetry's API. A JVM can have two
  * copies: the application's, and a renamed copy in OpenTelemetry's Java agent.
  *
- * @param prefix what precedes {@code api.} and {@code context.} in their names
+ * @param prefix the part of this copy's class names that precedes {@code api.} or {@code context.}, such as {@code io.opentelemetry.}
  */
 public record ApiCopy(ClassLoader loader, String prefix) {
 
@@ -22,8 +22,7 @@ public record ApiCopy(ClassLoader loader, String prefix) {
   }
 
   /**
-   * Returns the Java agent's own copy, which it puts on the bootstrap class path under another
-   * name.
+   * Returns the Java agent's own copy, which the agent puts on the bootstrap class path with different package names.
    */
   public static ApiCopy ofAgent(ClassLoader loader) {
     return new ApiCopy(loader, USUAL + "javaagent.shaded." + USUAL);
@@ -33,7 +32,7 @@ public record ApiCopy(ClassLoader loader, String prefix) {
     return loader.loadClass(prefix + name);
   }
 
-  /** Calls a method that has a result. */
+  /** Calls a method by reflection, and returns its result, which must not be null. */
   static Object call(Method method, @Nullable Object target, Object... arguments) {
     return requireNonNull(run(method, target, arguments));
   }

@@ -25,9 +25,7 @@ public final class Contexts {
   }
 
   /**
-   * The headers that a propagator has injected. The map is wrapped in this record because the proxy
-   * that fills it receives its arguments as plain objects. A cast to a generic map would be
-   * unchecked.
+   * Collects the headers that an OpenTelemetry propagator writes. The method {@link #set}, which fills the map, receives its arguments as plain objects and has to cast them. Wrapping the map in this record avoids an unchecked cast to a generic map.
    */
   private record Collected(Map<String, String> headers) {}
 
@@ -85,7 +83,7 @@ public final class Contexts {
     return null;
   }
 
-  /** Makes the span of {@code traceparent} current, without baggage. */
+  /** Makes the span that the header {@code traceparent} names the current span, until the returned scope is closed. The header {@code baggage} is ignored. */
   public Scope enter(Headers headers) {
     return makeCurrent(withTrace(root, headers));
   }

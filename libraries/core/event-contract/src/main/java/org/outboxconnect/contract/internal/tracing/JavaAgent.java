@@ -39,7 +39,7 @@ public final class JavaAgent {
   }
 
   /**
-   * Keeps the agent from starting a trace for each statement of our own background work. Do not
+   * Opens a scope in which the agent starts no spans. Without it, the agent would start a trace for each database statement that Outbox Connect runs in the background. Do not
    * call the application's code while the returned scope is open, because the spans of that code
    * would be lost.
    */
@@ -118,7 +118,7 @@ public final class JavaAgent {
     return spans;
   }
 
-  /** Whether the agent adds headers to the records of a {@code KafkaProducer}. */
+  /** Whether the agent adds trace headers to the records of a {@code KafkaProducer}. */
   public boolean propagatesThroughKafka() {
     return propagatesThroughKafka;
   }

@@ -25,9 +25,9 @@ public final class ExistingTopics {
     boolean lacksPartition(String topic, int partition);
 
     /**
-     * Why the topic's settings make Kafka refuse a record; null unless that is certain.
+     * Returns the violation if the topic's settings will certainly make Kafka refuse the record. Returns null if Kafka may accept the record.
      *
-     * @param value the record's value, as the column stores it in this format
+     * @param value the record's value, encoded as the column {@code payload} stores it in the given format
      */
     default @Nullable Violation refusal(
         String topic, PayloadFormat format, String value, Envelope.@Nullable Original original) {

@@ -40,11 +40,11 @@ public final class RowRules {
   private final HeaderSelection selection;
 
   /**
-   * Puts the rules together.
+   * Creates the rules.
    *
    * @param types which aggregate types are allowed; empty means all
    * @param pattern how topics are named
-   * @param explicit the topics that an event may name
+   * @param explicit the topics that an event may name as its destination, in place of the topic of its aggregate type
    * @param quarantineTopic the quarantine topic, to which no event may be routed
    * @param maxBytes the limit for a record's key, value and headers together
    * @param selection which headers the record will have
@@ -65,7 +65,7 @@ public final class RowRules {
   }
 
   /**
-   * Checks that the listed types and the topic pattern give valid topics.
+   * Checks that the topic pattern gives a valid topic for each listed type, that is, for each aggregate type that the settings allow.
    *
    * @throws ConfigException if a listed type gives an unusable topic name, if the pattern is a
    *     constant name that is unusable, or if the topics of two listed types collide because Kafka
@@ -73,7 +73,8 @@ public final class RowRules {
    */
   public void requireTopics(String typesKey, String patternKey) {
     Map<String, String> typesByName = new HashMap<>();
-    for (String type : new TreeSet<>(types)) { // sorted, for a stable message
+    // Sort the types, so that the same settings always give the same error message.
+    for (String type : new TreeSet<>(types)) {
       String topic = pattern.topicOf(type);
       String fault = topics.faultOf(topic);
       if (fault != null) {
@@ -100,9 +101,9 @@ public final class RowRules {
   }
 
   /**
-   * The first rule that the row breaks, or null.
+   * Returns the violation of the first rule that the row breaks, or null if the row is valid.
    *
-   * @param given the headers that the record has so far
+   * @param given the headers that the record already has, before the row's headers are added
    */
   public @Nullable Violation brokenBy(OutboxRow row, PayloadFormat format, PriorHeaders given) {
     String fault = Blank.faultOf(row.nullableText(Column.ID));
@@ -169,7 +170,8 @@ public final class RowRules {
   }
 
   private @Nullable Violation brokenByTopic(String topic) {
-    String key = " " + topic; // the space keeps this cache key distinct from every aggregate type
+    // The cache of accepted topics is normally keyed by aggregate type. An explicit topic is cached under its name with a leading space, which no valid aggregate type contains.
+    String key = " " + topic;
     if (topics.keptFor(key) != null) {
       return null;
     } else if (!explicit.matches(topic)) {
@@ -187,7 +189,7 @@ public final class RowRules {
     return broken;
   }
 
-  /** The topic of a row that breaks no rule, and has no explicit topic. */
+  /** Returns the topic of the row's aggregate type. Use it only for a valid row that does not name its own topic. */
   public String topicOf(OutboxRow row) {
     String type = row.text(Column.AGGREGATE_TYPE);
     String kept = topics.keptFor(type);
@@ -224,10 +226,7 @@ public final class RowRules {
   }
 
   /**
-   * Describes an aggregate type that is not listed. The message names the topic, because that topic
-   * may not have been created yet. The type is quoted only if both it and its topic are short
-   * enough. The type's length needs its own check, because a pattern without the type's placeholder
-   * gives a valid topic for a type of any length.
+   * Builds the message for an aggregate type that the setting {@code aggregate.types} does not list. The message names the type's topic, because that topic may not have been created yet. The message quotes the type only if both the type and its topic are short enough. Checking only the topic would not be enough: if the topic pattern has no placeholder for the type, a type of any length gives a valid topic.
    */
   private String unlisted(String type) {
     String topic = pattern.topicOf(type);
@@ -296,7 +295,7 @@ public final class RowRules {
     return json == null || isObject(json);
   }
 
-  /** Whether valid JSON is an object, which its first character after whitespace determines. */
+  /** Whether the text, which must be valid JSON, is an object. It only has to test the first character after any whitespace. */
   private static boolean isObject(String json) {
     int at = 0;
     while (json.charAt(at) <= ' ') {

@@ -26,8 +26,7 @@ public enum Rule {
   MESSAGE("no setting accepts this message, and only outbox_emit should use this prefix");
 
   /**
-   * Holds a shared hint, because an enum's constants cannot use its static fields, which are
-   * declared after them.
+   * Holds a hint that several rules share. The hint cannot be a static field of the enum itself, because an enum's constants cannot refer to a field that is declared after them.
    */
   private static final class Hints {
     static final String COLUMN =
@@ -43,14 +42,14 @@ public enum Rule {
   }
 
   /**
-   * Says how to fix a violation, apart from quarantining the event. Error messages show this text
+   * Returns advice on how to fix a violation of this rule. The advice does not cover the alternative of quarantining the event. Error messages show this text
    * as their hint.
    */
   public String hint() {
     return hint;
   }
 
-  /** The name in headers, metrics and messages. */
+  /** Returns the rule's name as record headers, metrics and error messages show it, such as {@code record-size}. */
   @Override
   public String toString() {
     return text;

@@ -17,15 +17,13 @@ import org.outboxconnect.contract.internal.Topics;
 import org.outboxconnect.records.internal.header.HeaderSelection;
 
 /**
- * The settings of the {@link RowRules}, which validate each outbox row. Their keys are declared
- * only here.
+ * The settings of the {@link RowRules}, which validate each outbox row. Every plugin that has these settings gets their definitions from this class.
  */
 public final class RuleSettings {
 
   /**
-   * The minimum for the size limit. It is chosen so that a quarantine record, which carries an
-   * invalid event to the quarantine topic, always fits. Each of that record's twelve parts either
-   * has at most 150 bytes, or can be replaced by a text of at most that size. The name of the
+   * The lowest value that {@code payload.max.bytes}, the size limit for records, may have. It is chosen so that a quarantine record, which carries an
+   * invalid event to the quarantine topic, always fits. That record has twelve parts, such as the row's columns and its table's name. Each part either has at most 150 bytes, or can be replaced by a text of at most that size. The name of the
    * broken rule, the reason, and topic names of 249 characters together take less than 1,500 bytes.
    */
   public static final int LEAST_BYTES = 4_096;
@@ -61,7 +59,7 @@ public final class RuleSettings {
 
   private RuleSettings() {}
 
-  /** Adds the keys to the settings of a plugin. */
+  /** Adds the definitions of these settings to the {@code ConfigDef} of an SMT or a relay. */
   public static ConfigDef addTo(ConfigDef settings) {
     return settings
         .define(
@@ -114,7 +112,7 @@ public final class RuleSettings {
             "Explicit topics");
   }
 
-  /** Refuses a list with a type that no row may have. */
+  /** Throws if the list contains an aggregate type that cannot be used in a topic name. */
   private static void requireTypes(String key, Object types) {
     for (Object type : (List<?>) types) {
       String fault = Topics.faultOfType(type.toString());
@@ -139,7 +137,7 @@ public final class RuleSettings {
    * Creates the rules from the plugin's settings, with an empty topic cache.
    *
    * @param quarantineTopic the quarantine topic, to which no event may be routed
-   * @throws ConfigException if no topic can be named after a listed type
+   * @throws ConfigException if a type in {@code aggregate.types} does not give a usable topic name
    */
   public static RowRules of(AbstractConfig settings, String quarantineTopic) {
     RowRules rules =
@@ -154,12 +152,12 @@ public final class RuleSettings {
     return rules;
   }
 
-  /** The largest record in bytes. */
+  /** Returns the size limit for a record, in bytes. */
   public static int maxBytes(AbstractConfig settings) {
     return settings.getInt(SIZE_CONFIG);
   }
 
-  /** The explicit topics that the settings allow. */
+  /** Returns the topics that an event may name as its destination, in place of the topic of its aggregate type. */
   public static ExplicitTopics explicitTopics(AbstractConfig settings) {
     return parseTopics(ExplicitTopics.KEY, settings.getList(ExplicitTopics.KEY));
   }

@@ -26,9 +26,9 @@ public final class UnknownKeys {
   private UnknownKeys() {}
 
   /**
-   * Compares what is set with what is declared.
+   * Throws if the settings contain a key that the plugin does not declare.
    *
-   * @throws ConfigException if a key is neither declared nor handed over by Connect; the message
+   * @throws ConfigException if a key is neither declared by the plugin nor one of Connect's own keys; the message
    *     names all such keys, but never their values
    */
   public static void refuse(String plugin, ConfigDef declared, Map<String, ?> settings) {
@@ -44,7 +44,7 @@ public final class UnknownKeys {
     }
   }
 
-  /** Keys that are neither declared nor handed over by Connect, and what to do about each. */
+  /** Finds the keys that are neither declared by the plugin nor among Connect's own keys. Returns each such key with a hint on how to fix it. */
   public static SortedMap<String, String> hints(ConfigDef declared, Collection<String> keys) {
     SortedMap<String, String> hints = new TreeMap<>();
     for (String key : keys) {
@@ -55,7 +55,7 @@ public final class UnknownKeys {
     return hints;
   }
 
-  /** The unknown keys that are at most two edits away from a known one, with their hints. */
+  /** Finds the unknown keys that look like typos, because they are at most two character edits away from a known key. Returns each such key with a hint that names the known key. */
   public static SortedMap<String, String> misspelt(Set<String> known, Collection<String> keys) {
     SortedMap<String, String> hints = new TreeMap<>();
     for (String key : keys) {

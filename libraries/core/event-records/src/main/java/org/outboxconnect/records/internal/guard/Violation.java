@@ -1,13 +1,13 @@
 package org.outboxconnect.records.internal.guard;
 
 /**
- * Why an event can't become a record.
+ * Describes why an event cannot be published as a Kafka record.
  *
- * @param rule what it breaks
- * @param reason how it breaks the rule, without the event's content
- * @param topic the topic that it would have had, or {@code OutboxRow.topic()} if that name is not
+ * @param rule the rule that the event breaks
+ * @param reason how the event breaks the rule. The text does not quote the event's content.
+ * @param topic the topic to which the event would have been sent, or {@code OutboxRow.topic()} if that name is not
  *     valid in Kafka
- * @param hint what to do, apart from quarantining the event
+ * @param hint advice on how to fix the violation, other than by quarantining the event
  */
 public record Violation(Rule rule, String reason, String topic, String hint) {
 

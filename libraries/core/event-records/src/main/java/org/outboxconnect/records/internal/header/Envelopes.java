@@ -12,13 +12,13 @@ import org.outboxconnect.contract.internal.HeaderNames;
 import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.contract.internal.Topics;
 
-/** Reads an {@link Envelope}. */
+/** Parses an {@link Envelope}. An envelope is the JSON object that the column {@code payload} holds if an event names its own topic. It wraps that topic and the record's value, and can also have the record's partition, timestamp, key and headers. */
 public final class Envelopes {
   private static final String NULL = "null";
 
   private Envelopes() {}
 
-  /** Parses the column, without decoding the value. Null unless it holds a well-formed envelope. */
+  /** Parses the text of the column {@code payload}, without decoding the record's value inside it. Returns null unless the column holds a well-formed envelope. */
   public static @Nullable Envelope read(PayloadFormat marked, @Nullable String column) {
     try {
       return column != null && Envelope.isIn(marked, column) ? parse(members(column)) : null;
@@ -49,7 +49,8 @@ public final class Envelopes {
     String value = members.get("value");
     String json = members.get("json");
     if (topic == null || !Topics.isLegal(topic) || members.size() != 1) {
-      return null; // an unknown member may come from a later version, and must not be ignored
+      // Treat the envelope as malformed. Apart from the members that were removed above, it must have exactly one member, "value" or "json". An unknown member may come from a later release, and must not be ignored.
+      return null;
     } else if (value != null) {
       PayloadFormat format = value.equals(NULL) ? PayloadFormat.TOMBSTONE : PayloadFormat.BYTES;
       return new Envelope(topic, format, value, original);
@@ -75,9 +76,9 @@ public final class Envelopes {
   }
 
   /**
-   * Passes the headers of {@link Envelope.Original#headers} in order.
+   * Parses the JSON array in {@link Envelope.Original#headers}, and calls the action with each header's name and value, in order.
    *
-   * @throws IllegalArgumentException if they are malformed
+   * @throws IllegalArgumentException if the array or a header in it is malformed
    */
   public static void forEachHeader(String list, BiConsumer<String, byte @Nullable []> action) {
     JsonCursor json = new JsonCursor(list);

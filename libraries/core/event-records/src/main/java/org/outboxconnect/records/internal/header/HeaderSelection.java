@@ -11,12 +11,10 @@ import org.apache.kafka.common.config.ConfigException;
 import org.outboxconnect.contract.internal.HeaderNames;
 
 /**
- * Selects the headers that are sent. The keys of these settings are declared only here.
+ * The settings that select which headers a record gets. Every plugin that has these settings gets their definitions from this class.
  *
- * @param included the members of the JSON column {@code headers} that are sent, by the header names
- *     under which they go out; empty means all
- * @param excluded the members that are dropped, named in the same way, whatever {@code included}
- *     says
+ * @param included the members of the JSON column {@code headers} that are sent as record headers; an empty set means all members. Each member is listed under its outgoing name, which is its own name except that W3C names such as {@code traceparent} are in lowercase.
+ * @param excluded the outgoing names of the members that are dropped, even if {@code included} lists them
  * @param createdAt whether the header createdAt is written
  * @param cloudEventsSource the value of the CloudEvents attribute {@code source}; if it is empty,
  *     no CloudEvents headers are written
@@ -56,7 +54,7 @@ public record HeaderSelection(
     excluded = Set.copyOf(excluded);
   }
 
-  /** Adds the keys to the settings of a plugin. */
+  /** Adds the definitions of these settings to the given {@code ConfigDef}. */
   public static ConfigDef addTo(ConfigDef settings) {
     return settings
         .define(
@@ -111,7 +109,7 @@ public record HeaderSelection(
             "CloudEvents source");
   }
 
-  /** Checks a list of header names, so that Connect's validation reports a bad one. */
+  /** Returns a validator for a list of header names, so that Connect's validation reports an invalid name. */
   private static ConfigDef.Validator names(boolean allowsReserved, String description) {
     return LambdaValidator.with(
         (key, value) -> requireNames(key, value, allowsReserved), () -> description);
@@ -158,7 +156,7 @@ public record HeaderSelection(
     return members.stream().map(HeaderNames::outgoing).collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Whether a member of the headers column is wanted; the name is the one it goes out under. */
+  /** Whether the member of the column {@code headers} with this outgoing name is sent as a record header. */
   boolean wants(String outgoing) {
     return !excluded.contains(outgoing)
         && (included.isEmpty()

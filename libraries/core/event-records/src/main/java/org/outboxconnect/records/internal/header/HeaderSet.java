@@ -32,8 +32,7 @@ public final class HeaderSet {
   private static final String ADOPTED_ID = "__outbox.id";
 
   /**
-   * The member that keeps the original event's UUID when a replay sends the event again by writing
-   * a copy of it. The next member keeps the original's creation time.
+   * The member of the column {@code headers} that keeps the original event's UUID in a replayed event. A replay sends an event again by writing a copy of it to the outbox. {@link #ORIGINAL_TIME} keeps the original event's creation time in the same way.
    */
   private static final String ORIGINAL_ID = "__outbox.eventId";
 
@@ -61,9 +60,9 @@ public final class HeaderSet {
   }
 
   /**
-   * Reads the row.
+   * Builds the headers for a row's record.
    *
-   * @throws InvalidHeadersException if the headers are not JSON, or one has a reserved name
+   * @throws InvalidHeadersException if the column {@code headers} is not JSON, or if a header has a reserved name
    */
   public static HeaderSet of(OutboxRow row, HeaderSelection selection) {
     HeaderSet headers = new HeaderSet(selection, row);
@@ -93,8 +92,7 @@ public final class HeaderSet {
   }
 
   /**
-   * Keeps the content type of a binary payload unless it is excluded. Without this step, a list in
-   * {@code headers.include} that was written for JSON events would drop the content type.
+   * Adds the header {@code content-type} of a binary payload, unless {@code headers.exclude} lists it. The header is added even if {@code headers.include} omits it, because that list may have been written with only JSON events in mind.
    */
   private void keepContentTypeOfBytes() {
     if (format == PayloadFormat.BYTES
@@ -153,12 +151,13 @@ public final class HeaderSet {
             }
           });
     } catch (JsonSyntaxException e) {
-      return null; // A separate check of the headers rejects an event with malformed JSON.
+      // The error can be ignored here, because check() rejects an event with malformed headers.
+      return null;
     }
     return found[0];
   }
 
-  /** The value for the header {@code id} if it is not the row's UUID, otherwise null. */
+  /** Returns the ID that the event had in an adopted table, if that ID is not a UUID. The record's header {@code id} then gets that value. Returns null if the header gets the row's UUID. */
   public @Nullable String adoptedId() {
     return adoptedId;
   }
@@ -172,19 +171,18 @@ public final class HeaderSet {
     return droppedTraceHeader;
   }
 
-  /** How many members of {@code tracestate} are left out as duplicates or for length. */
+  /** How many members of {@code tracestate} were dropped, because they repeat a key or because the list was too long. */
   public int droppedTracestateMembers() {
     return droppedMembers;
   }
 
-  /** Passes each name and value, in the order of the record. */
+  /** Calls the action with each header's name and value, in the order in which the record gets them. */
   public void forEach(BiConsumer<String, String> action) {
     texts.forEach(action);
   }
 
   /**
-   * Whether this set replaces the record's earlier header of this name. A new traceparent also
-   * drops the earlier tracestate, which belongs to the old one.
+   * Whether a header with this name that the record already has must be removed in favour of this set. If this set has a traceparent, the record's existing tracestate is removed too, because it belongs to the traceparent that is being replaced.
    */
   public boolean replaces(String name) {
     return texts.get(name) != null
@@ -210,13 +208,14 @@ public final class HeaderSet {
       case ORIGINAL_ID -> originalId = originalId == null ? text : originalId;
       case Envelope.OWN_EVENT_ID ->
           originalId =
-              // The application's own eventId overrides ORIGINAL_ID, even in a replayed event.
+              // This member holds an eventId header that the application has set itself. It overrides ORIGINAL_ID, even in a replayed event.
               text;
 
       case ORIGINAL_TIME -> originalTime = text;
       case Envelope.SENT_AT -> {}
       case CloudEvents.CONTENT_TYPE -> {
-        contentType = text; // CloudEvents need it even if the selection drops this header
+        // Remember the content type separately, because a CloudEvent needs it even if headers.include or headers.exclude drops this member.
+        contentType = text;
         addHeader(member, text);
       }
       default -> addHeader(member, text);
@@ -234,7 +233,8 @@ public final class HeaderSet {
     }
     refuseUnsendable(name, row, selection);
     if (name.equals(member) || texts.get(name) == null) {
-      texts.put(name, text); // If members differ only in case, the lowercase W3C name wins.
+      // W3C headers are sent under their lowercase names, so members such as Traceparent and traceparent become the same header. The member whose name is already lowercase wins.
+      texts.put(name, text);
     }
   }
 
@@ -263,7 +263,8 @@ public final class HeaderSet {
   private void settleTraceContext() {
     String traceparent = texts.get(HeaderNames.TRACEPARENT);
     if (traceparent == null) {
-      texts.remove(HeaderNames.TRACESTATE); // meaningless without traceparent
+      // Drop tracestate, because it has no meaning without traceparent.
+      texts.remove(HeaderNames.TRACESTATE);
       return;
     }
     String parent = Traceparent.trim(traceparent);
@@ -286,7 +287,8 @@ public final class HeaderSet {
     if (!tracestate.text().isEmpty()) {
       texts.put(HeaderNames.TRACESTATE, tracestate.text());
     } else if (tracestate.valid() && droppedMembers == 0) {
-      texts.remove(HeaderNames.TRACESTATE); // an empty list is valid, but is not sent
+      // An empty tracestate is valid, so omit it without reporting it as dropped.
+      texts.remove(HeaderNames.TRACESTATE);
     } else {
       drop(HeaderNames.TRACESTATE);
     }

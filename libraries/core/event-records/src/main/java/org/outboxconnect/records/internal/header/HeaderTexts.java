@@ -9,27 +9,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * Header values by name, in insertion order. Nearly every row has only a few headers, so they are
  * kept in two arrays, which cost a third as much as a map. If there are many headers, a map from
- * name to array index is added. Used on one thread for one row.
+ * name to array index is added. An instance holds the headers of one row, and is not thread-safe.
  */
 final class HeaderTexts {
 
   private static final int FEW = 8;
 
   private @Nullable String[] names = new String[FEW];
-  private @Nullable String[] texts = new String[FEW]; // null where the header was removed
+  
+  /** The value of each header in {@link #names}, or null if that header has been removed. */
+  private @Nullable String[] texts = new String[FEW];
+
   private int size;
-  private @Nullable Map<String, Integer>
-      places; // each name's array index; null until size exceeds FEW
+  
+  /** Maps each name to its array index. It is null until there are more than {@link #FEW} names. */
+  private @Nullable Map<String, Integer> places;
 
   @Nullable String get(String name) {
     int place = placeOf(name);
     return place < 0 ? null : texts[place];
   }
 
-  /** Sets or replaces a text. */
+  /** Sets or replaces the value of a header. */
   void put(String name, String text) {
     int known = placeOf(name);
-    int place = known < 0 ? append(name) : known; // append may replace texts, so call it first
+    // Compute the index in a separate statement, because append may replace the array "texts" with a larger array.
+    int place = known < 0 ? append(name) : known;
     texts[place] = text;
   }
 

@@ -4,8 +4,7 @@ import org.outboxconnect.records.internal.row.Column;
 import org.outboxconnect.records.internal.row.OutboxRow;
 
 /**
- * A column of one row cannot be converted into headers; other rows of the table are not affected.
- * The same record fails again until the settings change. The exception holds none of the row's
+ * Thrown if a column of an outbox row cannot be converted into record headers. Other rows of the table are not affected. Retrying the same row fails again until the connector's settings change. The exception holds none of the row's
  * content.
  */
 public final class InvalidHeadersException extends RuntimeException {

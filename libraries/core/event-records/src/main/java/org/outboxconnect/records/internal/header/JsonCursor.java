@@ -4,11 +4,10 @@ import java.util.BitSet;
 
 /**
  * Walks over one JSON text left to right, without building a tree. Nested values are checked and
- * returned as their original JSON text. Used on one thread for one text.
+ * returned as their original JSON text. An instance reads one text, and is not thread-safe.
  *
  * <p>No JSON library is used, for two reasons: the plugin jar must not bring other jars along, and
- * the parser must be cheap, because every event passes through it. Its tests compare it with
- * Jackson (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
+ * the parser must be cheap, because every event passes through it. The tests of this class compare its results with Jackson's (docs/development/rationale.md#why-a-scanner-of-our-own-for-the-headers-object).
  */
 public final class JsonCursor {
 
@@ -32,9 +31,9 @@ public final class JsonCursor {
   }
 
   /**
-   * Consumes exactly this text.
+   * Consumes the given text, which must come next in the input.
    *
-   * @throws JsonSyntaxException if other text follows
+   * @throws JsonSyntaxException if the input continues with something else
    */
   public void expect(String expected) throws JsonSyntaxException {
     if (!text.startsWith(expected, at)) {
@@ -91,7 +90,8 @@ public final class JsonCursor {
    * the task's stack.
    */
   private void skipNested() throws JsonSyntaxException {
-    BitSet objects = new BitSet(); // one bit per depth: set for an object, clear for an array
+    // For each open nesting level, one bit records whether it is an object (set) or an array (clear).
+    BitSet objects = new BitSet();
     int depth = 0;
     do {
       if (peek() == '{' || peek() == '[') {
@@ -199,7 +199,8 @@ public final class JsonCursor {
     boolean escaped = false;
     skipPlain();
     for (int c = peek(); c != '"'; c = peek()) {
-      if (c != '\\') { // a control character, or the end
+      if (c != '\\') {
+        // The string contains a control character, or the text ends before the closing quote.
         throw fault();
       }
       at++;
@@ -212,8 +213,7 @@ public final class JsonCursor {
   }
 
   /**
-   * Skips to the next special character. This is the hot loop, so it updates the position only at
-   * the end.
+   * Skips to the next quote, backslash or control character. Most of the parsing time is spent in this loop, so it counts in a local variable, and updates the field {@code at} only at the end.
    */
   private void skipPlain() {
     int end = at;
@@ -263,7 +263,8 @@ public final class JsonCursor {
           plain.append((char) Integer.parseInt(content, i + 1, i + 5, 16));
           i += 4;
         }
-        default -> plain.append(kind); // quote, backslash, slash
+        // An escaped quote, backslash or slash stands for that character itself.
+        default -> plain.append(kind);
       }
     }
     return plain.toString();

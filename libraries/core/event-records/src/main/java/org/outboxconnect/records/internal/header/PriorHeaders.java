@@ -3,10 +3,10 @@ package org.outboxconnect.records.internal.header;
 import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The headers that a record has before those of its row are added. */
+/** The headers that a Connect record already has before the headers from its outbox row are added. */
 public interface PriorHeaders {
 
-  /** No headers, as for a polled row. */
+  /** An empty set of headers. A row that a polling relay has read has no prior headers. */
   PriorHeaders NONE =
       new PriorHeaders() {
         @Override
@@ -23,6 +23,6 @@ public interface PriorHeaders {
   /** The value of the last header with this name. */
   @Nullable Object last(String name);
 
-  /** Adds up a function of each name and value. */
+  /** Applies the function to each header's name and value, and returns the sum of the results. */
   long sum(ToLongBiFunction<String, @Nullable Object> measure);
 }

@@ -23,18 +23,16 @@ import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Administers the installation on the search path. If the search path has no installation, it
- * administers the only installation in the database.
+ * Provides the administrative operations for an installation, which is a PostgreSQL schema in which the migrations of Outbox Connect ran. It uses the installation on the search path. If the search path has no installation, it uses the only installation in the database.
  */
 public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
 
-  /** The hint for a registry without rows. */
+  /** The advice that an error message gives if the table {@code outbox_registry} is empty. */
   public static final String EMPTY =
       "run `outboxctl recover`, which registers the outboxes again after a TRUNCATE";
 
   /**
-   * Finds tables and views that the owner of our functions cannot use. It reads the list of names
-   * from the source of {@code outbox_object_names}, because few roles may call that function.
+   * Finds the installation's tables and views that the owner of the installation's functions cannot use. The function {@code outbox_object_names} lists the names of the installation's objects. The query reads that list from the function's source, because few roles may call the function.
    */
   private static final String HAS_SPLIT_OWNERS =
       """
@@ -117,7 +115,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     return database.holds(HAS_SPLIT_OWNERS, (Object) tables);
   }
 
-  /** Refuses if {@link #hasSplitOwners}. */
+  /** Throws if the outbox's tables and functions have different owners; see {@link #hasSplitOwners}. */
   public void requireOneOwner() {
     if (database.call(this::hasSplitOwners)) {
       throw PostgresClient.refused(
@@ -126,7 +124,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
     }
   }
 
-  /** Refuses if the schema was renamed after the migrations. */
+  /** Throws if the schema has been renamed since the migrations ran. */
   public void requireOriginalSchema() {
     Optional<String> repair = database.call(() -> Optional.ofNullable(database.text(RENAME_BACK)));
     if (repair.isPresent()) {
@@ -140,9 +138,8 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   @Override
   public List<String> outboxes() {
     if (database.call(() -> database.locate("outbox_registry")).isEmpty()) {
-      if (database
-          .call(() -> database.locate("outbox_marks"))
-          .isPresent()) { // outbox_marks without a registry means an old version
+      // If the table outbox_marks exists, an outbox is installed, but in a version that is too old to have outbox_registry.
+      if (database.call(() -> database.locate("outbox_marks")).isPresent()) {
         throw PostgresClient.refused("The outbox has an older version", "run `outboxctl install`");
       }
       return List.of();
@@ -175,7 +172,7 @@ public record PostgresAdmin(PostgresClient database) implements StoreAdmin {
   }
 
   /**
-   * Reports only whether the server is a standby. The status of each outbox has its own findings.
+   * Checks only whether the server is a standby. Problems of an individual outbox are reported in that outbox's status instead.
    */
   @Override
   public List<Finding> check() {
