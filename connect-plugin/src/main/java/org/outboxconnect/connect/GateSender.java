@@ -19,8 +19,7 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 import org.outboxconnect.relay.store.Event;
 
 /**
- * Converts the messages of the polling loop ({@code Engine}) to records, and adds them to the
- * task's {@code SendGate}. That gate is the queue from which the task returns records to Connect.
+ * Converts messages to Connect records, and adds the records to the task's {@code SendGate}. A message is an event that the polling loop ({@code Engine}) has prepared for sending. The gate is the queue from which the task returns records to Connect.
  */
 record GateSender(Delivery delivery, String table, boolean carriesBytes) implements Sender {
 
@@ -36,9 +35,7 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
 
   @Override
   public void add(List<Message> messages) {
-    // Look up each topic only once, and reuse an aggregate's first refusal for its later messages.
-    // If each message had its own lookup, a topic could become available in the middle of the list,
-    // and a message could then overtake an earlier message that was refused.
+    // Refuse the messages whose topic or partition cannot be written to, and queue the others. Each topic is looked up only once, and an aggregate's first refusal is reused for its later messages. If each message had its own lookup, a topic could become available in the middle of the list. A message could then reach Kafka before an earlier message that was refused.
     Map<String, TopicAccess> topics = new HashMap<>();
     Map<String, Refusal> refusedAggregates = new HashMap<>();
     List<SourceRecord> records = new ArrayList<>(messages.size());
@@ -63,7 +60,7 @@ record GateSender(Delivery delivery, String table, boolean carriesBytes) impleme
     delivery.gate().add(records);
   }
 
-  /** Why a record cannot go to a topic with an unavailable partition; null if it can. */
+  /** Decides about a record whose topic has an unavailable partition. Returns a refusal if the record has to wait for such a partition, or null if the record can be sent. */
   private static @Nullable Refusal refusalOf(SourceRecord record, TopicAccess topic) {
     if (topic.accessFor(record, EventRecord.INSPECTOR) != Access.UNAVAILABLE) {
       return null;

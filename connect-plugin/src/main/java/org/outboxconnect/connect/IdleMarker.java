@@ -12,14 +12,11 @@ import org.outboxconnect.relay.internal.engine.Engine;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * Marks acknowledged events as published while Connect does not poll, which happens when the task
- * is paused or its producer is blocked.
+ * Marks events as published in the outbox table after Kafka has acknowledged them. A polling task normally does that during each poll. This class does it on a background thread while Connect does not poll the task, which happens when the task is paused or its producer is blocked.
  *
- * <p>If marking fails, this class keeps the failure for the next poll, which closes the database
- * session. The task owns its buckets only while that session is open, so closing the session
- * earlier would release the task's buckets while Connect may still be sending their records.
+ * <p>If marking fails, this class only remembers the failure. The task's next poll rethrows the failure and closes the database session. The session must not be closed earlier, because the task owns its buckets only while the session is open. Another task could otherwise take over the buckets while Connect is still sending their records.
  *
- * <p>After {@link #start}, callers must hold the task's lock.
+ * <p>After {@link #start}, callers must synchronize on the {@code taskLock} that was given to the constructor.
  */
 final class IdleMarker {
 

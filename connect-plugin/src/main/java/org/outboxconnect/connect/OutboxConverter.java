@@ -19,9 +19,9 @@ import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.smt.internal.plugin.PluginVersion;
 
 /**
- * The {@code value.converter} of both connectors. It writes a binary payload as its exact bytes, a
+ * The {@code value.converter} of the CDC connector and of the polling connector. It writes a binary payload as its exact bytes, a
  * tombstone as null, and every other value as {@code StringConverter} does, in UTF-8. As {@code
- * key.converter}, it also writes the binary keys of {@code OutboxProducer}.
+ * key.converter}, it also writes the binary keys of records that an application has sent through {@code OutboxProducer}, the Kafka producer that writes to the outbox.
  */
 public final class OutboxConverter implements Converter, Versioned {
 
@@ -36,10 +36,7 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Converts a key or a value. For a value, it also reads and removes two internal headers. One
-   * names the payload's format, and the other contains the headers that the application originally
-   * gave the record. It then makes the event's trace context the current one on this thread, so
-   * that the producer's send continues the writer's trace.
+   * Converts a key or a value. For a value, this method also reads and removes two internal headers. The first header names the payload's format. The second contains the headers that the application originally gave the record. Finally, this method activates the event's trace context on this thread, so that the producer's send continues the writer's trace.
    */
   @Override
   public byte @Nullable [] fromConnectData(
@@ -48,7 +45,7 @@ public final class OutboxConverter implements Converter, Versioned {
       return value instanceof byte[] bytes ? bytes : fromConnectData(topic, schema, value);
     }
     byte[] bytes = convertValue(topic, headers, schema, value);
-    // Done here because the value converter is the last plugin before the producer sends.
+    // Activate the writer's trace context on this thread. This is done here because the value converter is the last plugin that Connect calls before the producer sends the record.
     WriterTrace.enter(headers);
     return bytes;
   }
@@ -75,8 +72,7 @@ public final class OutboxConverter implements Converter, Versioned {
   }
 
   /**
-   * Restores the application's original headers, and puts them before the headers that were added
-   * to the record later.
+   * Restores the headers that the application originally gave the record. They arrive packed into one internal header, which this method removes. The restored headers are put before the headers that were added to the record later.
    */
   private static void restoreOriginal(Headers headers) {
     Header note = headers.lastHeader(Envelope.HEADERS_NOTE);

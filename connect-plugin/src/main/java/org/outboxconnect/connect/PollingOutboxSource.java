@@ -32,8 +32,7 @@ import org.outboxconnect.smt.internal.plugin.PluginVersion;
 import org.outboxconnect.smt.internal.plugin.SingleRelease;
 
 /**
- * Relays the events of an outbox table to Kafka by queries, for databases without logical
- * replication. The connector marks the published events in the table, so it does not need Connect's
+ * Relays the events of an outbox table to Kafka by querying the table. This connector is meant for databases without logical replication. The connector marks the published events in the table, so it does not need Connect's
  * offsets.
  */
 public final class PollingOutboxSource extends SourceConnector {
@@ -151,13 +150,10 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Returns whether any of the tasks with these indexes is absent from the database. A running task
-   * owns the bucket whose number is the task's index, so the task counts as absent if that bucket
-   * is free. The only way to learn from a store that a bucket is free is to acquire it, so this
-   * method briefly does that. A task that starts at the same moment may have to wait a second for
+   * Returns whether any of the tasks with these indexes is not relaying. A running task owns the bucket whose number is the task's index. If nobody owns that bucket in the database, the task is therefore not relaying. The only way to learn that a bucket is free is to acquire it, so this method acquires the free buckets and releases them at once. A task that starts at the same moment may have to wait a second for
    * its bucket.
    *
-   * @return empty if the store cannot be asked
+   * @return empty if the database cannot be queried
    */
   private static Optional<Boolean> hasUnownedBucket(Map<String, String> given, Set<Integer> tasks) {
     PollingConfig config = new PollingConfig(given);
@@ -175,8 +171,7 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Gives each task its share of the buckets. There are never more tasks than buckets, because
-   * further ones would have nothing to do.
+   * Gives each task its share of the buckets. There are never more tasks than buckets, because a task without a bucket would have nothing to do.
    */
   @Override
   public List<Map<String, String>> taskConfigs(int maxTasks) {
@@ -282,10 +277,9 @@ public final class PollingOutboxSource extends SourceConnector {
   }
 
   /**
-   * Accepts the deletion of offsets. That changes nothing, because the table records what is
-   * published.
+   * Accepts a request to delete the connector's offsets. The deletion has no effect on delivery, because the outbox table records which events are published.
    *
-   * @throws ConnectException for any other change, which would be without effect
+   * @throws ConnectException if the request sets an offset, because the connector would ignore that offset
    */
   @Override
   public boolean alterOffsets(

@@ -4,7 +4,7 @@ import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.data.Struct;
 
 /**
- * A struct that skips validation as a whole, because each put has already validated its value. This
+ * A struct whose method {@code validate} does nothing, because each call of {@code put} has already validated its value. This
  * saves work, because an ordinary {@code Struct} validates all its fields again when it is put into
  * another struct.
  */

@@ -12,9 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps validation errors visible although the worker masks them. Newer workers replace the
- * validation error of a key whose value comes from a config provider, because the error could
- * reveal that value. The presets set every {@code database.*} key that way.
+ * Keeps validation errors visible although the Connect worker masks them. If a key's value comes from a config provider, newer workers replace the key's validation error with a generic text, because the error could reveal that value. The presets take every {@code database.*} value from a config provider.
  */
 public final class MaskedErrors {
 
@@ -26,8 +24,7 @@ public final class MaskedErrors {
   private MaskedErrors() {}
 
   /**
-   * Logs the errors of {@code database.*} keys, and repeats their hints on {@code connector.class}.
-   * That key has a literal value, so the worker does not mask its errors.
+   * Logs the errors of {@code database.*} keys, and also reports the advice in those errors under the key {@code connector.class}. The value of that key does not come from a config provider, so the worker does not mask its errors.
    */
   public static Config explain(Config result, Map<String, String> settings) {
     List<ConfigValue> values = new ArrayList<>(result.configValues());
@@ -53,8 +50,7 @@ public final class MaskedErrors {
   }
 
   /**
-   * Explains the error of a key whose value is still a reference to a config provider. The worker
-   * passes on a reference that it cannot resolve, which is then not a valid value.
+   * Explains the error of a key whose value is still a reference to a config provider. If the worker cannot resolve a reference, it passes the reference's text to the connector, and that text then fails validation.
    */
   private static ConfigValue withMissingProvider(ConfigValue value, Map<String, String> settings) {
     Matcher reference = REFERENCE.matcher(String.valueOf(settings.get(value.name())));

@@ -9,8 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Daemons;
 
 /**
- * Runs work that must not delay events. It has its own thread, and reports a failure to the task's
- * thread.
+ * Runs work on a separate thread, so that the work does not delay events. If the work fails, this class keeps the exception, and the task's thread gets it from {@link #throwIfFailed}.
  */
 final class BackgroundJob implements AutoCloseable {
 
@@ -41,7 +40,7 @@ final class BackgroundJob implements AutoCloseable {
         new ThreadPoolExecutor.DiscardOldestPolicy());
   }
 
-  /** Runs the work after the work in progress. It replaces any work that is still waiting. */
+  /** Queues the given work, which runs as soon as the thread is free. If an earlier request is still waiting in the queue, that request is discarded. */
   void request(Work work) {
     thread.execute(
         () -> {

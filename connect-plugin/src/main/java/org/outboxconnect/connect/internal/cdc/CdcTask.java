@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The task of {@code OutboxCdcSource}: connects a {@link Relay} to the worker and to PostgreSQL.
+ * The task of {@code OutboxCdcSource}. It runs a {@link Relay}, which reads the slot, and gives that relay access to the Connect worker and to PostgreSQL.
  * Connect stores this class's name in each task's configuration, so the class must not be renamed
  * or moved to another package.
  */

@@ -12,8 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a task keeps when it reconnects and begins a new {@link Session}: what it has sent, its
- * metrics, and what it has logged.
+ * The state that a CDC task keeps when it reconnects: what it has sent, its metrics, and what it has logged. This state outlives each {@link Session}, which lasts for only one connection to the slot.
  */
 final class Progress {
 

@@ -24,7 +24,7 @@ import org.outboxconnect.connect.internal.delivery.policy.Observation;
 import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.relay.internal.engine.Refusal;
 
-/** Adapts a {@link Relay} to the interface that its task's {@link Delivery} calls. */
+/** Lets a CDC task's {@link Delivery} get records from the task's {@link Relay}. The {@code Relay} reads the slot. The {@code Delivery} hands the records to Connect and handles failed sends. */
 final class RelaySource implements EventSource {
 
   private static final long GATE_WAIT_MILLIS = 200;
@@ -70,7 +70,7 @@ final class RelaySource implements EventSource {
     return new Parking(new Triage(connector, topics, inspector, formats), delivery, counters);
   }
 
-  /** Returns the relay, which has not connected yet. */
+  /** Creates and returns the relay. The relay has not connected to the database yet. */
   Relay start(Delivery delivery, TaskServices services) {
     Relay relay = new Relay(services);
     running = new Running(delivery, services, relay);
@@ -92,9 +92,7 @@ final class RelaySource implements EventSource {
   }
 
   /**
-   * Returns the records to send. It omits a test event of {@code outboxctl} if the producer may be
-   * unable to write to its topic, because that event would block all others. It also notes each
-   * payload's format in the record's headers.
+   * Returns the records to send, and notes each payload's format in a header of its record. A test event, which {@code outboxctl} writes to check delivery, is omitted if the producer may be unable to write to the event's topic. Such an event would block all other events.
    */
   private List<SourceRecord> admit(List<SourceRecord> records, Delivery delivery)
       throws InterruptedException {
@@ -104,17 +102,17 @@ final class RelaySource implements EventSource {
         admitted.add(record);
       }
     }
-    if (!parks) { // With on.violation=park, the class Triage has already noted the formats, because
-      // it needs them to check the rules of the SMT OutboxGuard.
+    // Add the format headers here only if the connector does not park events. With
+    // on.violation=park, the class Triage has already added them. Triage decides whether an event
+    // is sent or held, and needs the formats to check the rules of the SMT OutboxGuard.
+    if (!parks) {
       admitted.forEach(formats::note);
     }
     return admitted;
   }
 
   /**
-   * Detects that an SMT has sent an event to an unexpected topic. This method does not tell the
-   * relay whether Kafka has acknowledged the record. The relay learns that from the {@code Receipt}
-   * that the task's send queue, the {@code SendGate}, returns for each batch.
+   * Receives the outcome of sending a record, and checks whether an SMT has sent the record to an unexpected topic. If so, the next call of {@link #fillGate} fails the task, because parking has to know each event's topic in advance. This method does not report the acknowledgment to the relay. The relay learns of it from the {@code Receipt} that the task's send queue, the {@code SendGate}, returns for each batch.
    */
   @Override
   public void settled(

@@ -13,11 +13,9 @@ import org.outboxconnect.connect.internal.delivery.SendGate;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * All that a {@link Relay} needs from outside. {@link CdcTask} supplies PostgreSQL, the worker and
- * the system's time; the simulation in the tests supplies substitutes.
+ * The dependencies of a {@link Relay}. In production, {@link CdcTask} supplies implementations that use PostgreSQL, the Connect worker and the system clock. The tests supply simulated implementations.
  *
- * @param storedOffset reads the offset that Connect has stored; {@link Position#NONE} if there is
- *     none
+ * @param storedOffset returns the offset that Connect has stored, or {@link Position#NONE} if no offset is stored
  * @param threads creates an executor with one thread, which has the given name
  * @param parking the state for parking events; null unless the connector is configured with {@code
  *     on.violation=park}

@@ -13,9 +13,7 @@ import org.outboxconnect.connect.internal.CheckedStruct;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * Creates change events in Debezium's format for fallback rows and for the direct reader, which
- * decodes the WAL without Debezium. They contain only the fields that the SMTs read, which is
- * enough for the SMTs to produce the same bytes as from Debezium's own events.
+ * Creates change events in Debezium's format for events that Debezium has not read. These are fallback rows, and the events of the direct reader, which decodes the WAL without Debezium. The change events contain only the fields that the SMTs read. That is enough for the SMTs to produce the same bytes as from Debezium's own change events.
  */
 public final class ChangeEvents {
 
@@ -62,8 +60,7 @@ public final class ChangeEvents {
           .build();
 
   /**
-   * A table with the schema of its change events. Reuse the instance while the table is unchanged,
-   * because the SMTs cache by the identity of a schema.
+   * A database table, together with the Connect schema of its change events ({@code envelope}). Reuse the instance while the table's definition is unchanged, because the SMTs keep caches whose key is the {@code Schema} instance.
    */
   public record Table(
       String schema, String name, List<ColumnType> types, String topic, Schema envelope) {}
@@ -81,7 +78,7 @@ public final class ChangeEvents {
   }
 
   /**
-   * Describes a table.
+   * Creates the {@link Table} for a database table with these columns.
    *
    * @param types the column types, in the order of a row's values
    */
@@ -113,7 +110,7 @@ public final class ChangeEvents {
     return new Table(schema, name, types, topic, envelope);
   }
 
-  /** Creates the change event of a streamed row. */
+  /** Creates the change event of an inserted row that was read from the slot. */
   public SourceRecord insert(Table table, @Nullable Object[] values, Position position) {
     return row(table, values, streamed(table.schema, table.name, position), position);
   }
@@ -153,9 +150,7 @@ public final class ChangeEvents {
   }
 
   /**
-   * Returns the envelope, which is the schema of a change event, with an outbox's usual column
-   * definitions. Debezium makes every column optional if it cannot find the table, and this method
-   * undoes that. If Debezium has found the table, the envelope is returned unchanged.
+   * Repairs an envelope, which is the Connect schema of a change event. Debezium makes every column optional if it cannot find the table, for example because the table was dropped. In that case, this method returns a copy of the envelope with the usual column definitions of an outbox table. If Debezium has found the table, the envelope is returned unchanged.
    */
   public static Schema withOutboxColumns(Schema envelope) {
     Schema row = envelope.field("after").schema();
@@ -179,7 +174,7 @@ public final class ChangeEvents {
     return changed.build();
   }
 
-  /** Copies an insert into an envelope from {@link #withOutboxColumns}. */
+  /** Returns a copy of an insert's record, whose value has the schema that {@link #withOutboxColumns} has returned. */
   public static SourceRecord withEnvelope(SourceRecord insert, Schema envelope) {
     return insert.newRecord(
         insert.topic(),

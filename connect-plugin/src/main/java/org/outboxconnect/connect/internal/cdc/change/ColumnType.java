@@ -67,8 +67,7 @@ public enum ColumnType {
   }
 
   /**
-   * Returns the default value that Debezium derives from a column's default expression, which it
-   * does not evaluate. For a function call, that value is a placeholder such as 0 or the empty
+   * Returns the default value that Debezium derives from a column's default expression. Debezium does not evaluate the expression. For a function call, the default value is a placeholder such as 0 or the empty
    * string. For any other expression, it is the first quoted text, or the whole expression if
    * nothing is quoted.
    */
@@ -109,7 +108,7 @@ public enum ColumnType {
     };
   }
 
-  /** The type that has this schema, apart from whether it is optional or has a default. */
+  /** Returns the column type that has this Connect schema. The comparison ignores whether the schema is optional or has a default. */
   public static ColumnType of(Schema schema) {
     return Stream.of(values())
         .filter(type -> type.schema().type() == schema.type())
@@ -150,7 +149,7 @@ public enum ColumnType {
     };
   }
 
-  /** The text from which {@link #parse} gives this value again. */
+  /** Converts a value to text. {@link #parse} converts that text back to the same value. */
   public static String textOf(Object value) {
     if (value instanceof ByteBuffer buffer) {
       byte[] bytes = new byte[buffer.remaining()];

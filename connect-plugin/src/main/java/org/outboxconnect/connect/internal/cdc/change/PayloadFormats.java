@@ -17,9 +17,7 @@ import org.outboxconnect.smt.internal.wal.LogicalMessage;
 import org.outboxconnect.smt.internal.wal.MessageRow;
 
 /**
- * Adds internal headers, called notes, to each record before the SMTs get it. They say whether the
- * event is binary or a tombstone, what its CloudEvents source is, and when the timestamp that the
- * application gave the record becomes too old to be used. See {@link PayloadMarker}.
+ * Adds internal headers, called notes, to each record before the SMTs get it. The first note says whether the event is binary or a tombstone (see {@link PayloadMarker}). The second contains the event's CloudEvents attribute {@code source}. The third is for a record whose timestamp is the time at which the application sent it to the outbox. That note says when the timestamp becomes too old to be used (see {@link SendTimes}).
  */
 public final class PayloadFormats {
 
@@ -58,8 +56,7 @@ public final class PayloadFormats {
     if (format == PayloadFormat.BYTES && headers != null && headers.contains(Envelope.SENT_AT)) {
       noteExpiry(record, headers);
     }
-    // Note the CloudEvents source for the SMT OutboxGuard. That SMT has to count the headers that
-    // the SMT OutboxHeaders adds, but cannot see the settings of OutboxHeaders.
+    // Note the CloudEvents source for the SMT OutboxGuard. When OutboxGuard checks the size of a record, it has to include the CloudEvents headers that the SMT OutboxHeaders adds. OutboxGuard cannot see the settings of OutboxHeaders, so it needs this note.
     if (!cloudEventsSource.isEmpty() && ChangeInspector.field(record.value(), "source") != null) {
       record.headers().addString(CloudEvents.SOURCE, cloudEventsSource);
     }
@@ -74,8 +71,7 @@ public final class PayloadFormats {
   }
 
   /**
-   * Returns the event's column {@code headers}. For a logical decoding message that contains no
-   * format marker, it returns null without parsing the message.
+   * Returns the event's column {@code headers}. A logical decoding message is parsed only if {@link #mayHaveMarker} finds the marker of a binary payload or a tombstone in it. For any other message, this method returns null.
    */
   private static @Nullable String headersOf(SourceRecord record) {
     if (ChangeInspector.field(record.value(), "after") instanceof Struct row) {

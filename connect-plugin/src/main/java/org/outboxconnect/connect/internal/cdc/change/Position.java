@@ -10,15 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.connect.internal.cdc.config.CdcConfig;
 
 /**
- * The position of a change in the stream, which is also its record's offset. The offset has
- * Debezium's format with a few more keys, so Debezium and the direct reader, which decodes the WAL
- * without Debezium, can each continue from the other's offset. A number that is missing from an
- * offset is read as 0. Connect reads few offsets, so the map's entries are created only on demand.
+ * The position of a change in the slot's stream. A position is also a map, which serves as the Connect offset of the change's record. The slot is read either by Debezium or by the direct reader, which decodes the WAL without Debezium. The offset has Debezium's format with a few more keys, so each reader can continue from the other reader's offset. A number that is missing from an offset is read as 0. The map's entries are created only on demand, because Connect reads the offsets of only a few records.
  *
- * <p>Changes of a transaction can share an LSN: the rows that a {@code COPY} inserts, and at most
- * one logical decoding message, whose WAL record ends where that of the rows starts. PostgreSQL may
- * decode the message before or after the rows, so a position counts the rows and the message
- * separately.
+ * <p>An LSN alone does not identify a change, because several changes of a transaction can share an LSN. Rows that a {@code COPY} inserts can share one WAL record, and their LSN is the start of that record. The LSN of a logical decoding message is the end of its WAL record, so at most one message can have the same LSN as those rows. PostgreSQL may decode that message before or after the rows. A position therefore counts the rows of its LSN, and separately notes whether the message has been streamed.
  */
 public final class Position extends AbstractMap<String, Object> {
 
@@ -39,7 +33,7 @@ public final class Position extends AbstractMap<String, Object> {
   private static final String LAST_HELD = "outbox_held.";
 
   /**
-   * The {@code Session} that has read a change. A session lasts for one connection to the slot.
+   * Identifies the {@code Session} that has read a change. A session lasts for one connection to the slot.
    *
    * @param source the slot and the publication
    * @param startLsn where the slot was when the session began
@@ -50,7 +44,7 @@ public final class Position extends AbstractMap<String, Object> {
    * The transaction of a change.
    *
    * @param id 0 for a message outside a transaction
-   * @param previousCommit every transaction that committed before this LSN was streamed earlier
+   * @param previousCommit an LSN up to which the stream is complete. Every transaction that committed before that LSN was streamed before this transaction.
    */
   public record Transaction(long id, long commitMicros, long previousCommit) {}
 
@@ -64,10 +58,10 @@ public final class Position extends AbstractMap<String, Object> {
   private final long lsn;
   private final @Nullable Object type;
 
-  /** How many rows with this LSN the transaction has had, including this change. */
+  /** The number of the transaction's rows with this LSN that have been streamed, up to and including this change. */
   private final long rows;
 
-  /** Whether the transaction has had the message with this LSN, including this change. */
+  /** Whether this change is a logical decoding message, or follows a message that has the same LSN and transaction. */
   private final boolean hasMessage;
 
   private final @Nullable Origin origin;
@@ -113,7 +107,7 @@ public final class Position extends AbstractMap<String, Object> {
     return of(Map.of(TRANSACTION, transactionId, MICROS, commitMicros, COMMIT_LSN, endLsn));
   }
 
-  /** The position of the stream's next change, which has this offset from Debezium. */
+  /** Returns the position of the change that follows this position, given the offset that Debezium has supplied for that change. */
   public Position next(Map<String, ?> offset, Origin reader) {
     return next(offset, transactionOf(offset), number(offset, LSN), offset.get(TYPE), reader);
   }
@@ -124,8 +118,7 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Returns the next position, and numbers the rows that share an LSN. Streaming starts at the
-   * beginning of a transaction, so a row always gets the same number.
+   * Returns the next position, and numbers the rows that share an LSN. Streaming always starts at the beginning of a transaction, so a row gets the same number each time the slot delivers it.
    */
   private Position next(
       Map<String, ?> offset,
@@ -169,7 +162,7 @@ public final class Position extends AbstractMap<String, Object> {
     return lsn;
   }
 
-  /** Every transaction that committed before this LSN was streamed before the change. */
+  /** Returns the LSN that can be confirmed to the slot once this change has been delivered. Every transaction that committed before that LSN was streamed before this change. */
   public long commitLsn() {
     return Math.max(transaction.previousCommit, origin == null ? 0 : origin.startLsn);
   }
@@ -187,15 +180,14 @@ public final class Position extends AbstractMap<String, Object> {
     return transaction.id + "/" + lsn + "/" + (MESSAGE.equals(type) ? 0 : rows);
   }
 
-  /** Whether this change is {@code later}, or was streamed before it in the same transaction. */
+  /** Whether this position is the same as the position {@code later}, or precedes that position in the same transaction. */
   public boolean isCoveredBy(Position later) {
     if (!isIn(later.transaction) || "BEGIN".equals(later.type)) {
       return false;
     } else if (lsn != later.lsn) {
       return lsn < later.lsn;
     } else if (MESSAGE.equals(type)) {
-      // An offset from another release may lack this flag. The message is then sent again as a
-      // duplicate.
+      // This change is a message with the same LSN as the later offset, so it is covered if that offset has the flag hasMessage. An offset that another release has written may lack the flag. The message is then sent again as a duplicate.
       return later.hasMessage;
     } else if (later.rows > 0 || later.hasMessage) {
       return rows <= later.rows;
@@ -212,9 +204,7 @@ public final class Position extends AbstractMap<String, Object> {
   }
 
   /**
-   * Notes in the offset how many events have been held so far. Resuming at this offset skips those
-   * events in the slot, so it is safe only while the database has not lost them. Call it before
-   * Connect gets the record.
+   * Notes in the offset the last event that the relay has stored in {@code outbox_held} instead of sending it. A session that resumes at this offset skips the held events in the slot. That is safe only if the database has not lost those events, and the note lets the session check this. Call this method before Connect gets the record.
    *
    * @param byInstallation the sequence number of the last held event, for each installation (a
    *     schema in which the outbox migrations ran)
@@ -235,7 +225,7 @@ public final class Position extends AbstractMap<String, Object> {
 
   /**
    * Whether the offset comes from this connector's slot and publication, or from Debezium, whose
-   * offsets name neither. Progress in another slot or publication says nothing about this one.
+   * offsets name neither. An offset from another slot or publication does not show which events this connector has delivered.
    */
   public boolean isFrom(CdcConfig config) {
     return isFromDebezium() || source(config).equals(get(SOURCE));

@@ -37,8 +37,7 @@ public final class Chain {
   }
 
   /**
-   * Whether another SMT, or a predicate, gets to see a logical decoding message before {@code
-   * OutboxMessage} converts it to a row.
+   * Whether the task has to pass logical decoding messages to the SMTs without first converting them to rows. That is the case if another SMT, or a predicate, sees a message before the SMT {@code OutboxMessage} converts it.
    */
   public boolean needsRawMessages() {
     return readsMessages()

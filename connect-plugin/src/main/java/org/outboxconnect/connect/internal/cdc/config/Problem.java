@@ -13,7 +13,7 @@ import org.outboxconnect.postgresql.internal.Restrictions;
 /**
  * Something that prevents streaming until an operator acts.
  *
- * @param key the connector key that it concerns
+ * @param key the configuration key that the problem concerns
  */
 public record Problem(String key, String cause, String remedy) {
 
@@ -44,8 +44,7 @@ public record Problem(String key, String cause, String remedy) {
     String cause = "%s (SQLSTATE %s)".formatted(failure.getMessage(), state);
     Optional<String> remedy = Restrictions.remedy(failure);
     if (remedy.isPresent()) {
-      // Remove the "Where:" part of the server's error. It repeats a whole SQL function, which
-      // would bury the message.
+      // Remove the "Where:" part of the server's error. That part quotes a whole SQL function, which would make the actual error hard to find.
       String message = String.valueOf(failure.getMessage()).replaceFirst("(?s)\\s+Where: .*", "");
       return new Problem(
           CdcConfig.USER,
@@ -91,9 +90,7 @@ public record Problem(String key, String cause, String remedy) {
   }
 
   /**
-   * Chooses the key on which a connection failure is reported. One of the {@code FACTORY_KEYS} is
-   * chosen if the error contains the class name that it configures, because that is how the driver
-   * reports a class that it cannot load. Any other failure is reported on the key of the host.
+   * Chooses the key on which a connection failure is reported. Each of the {@code FACTORY_KEYS} names a class for the JDBC driver to load. If the driver cannot load that class, its error contains the class name, and the failure is then reported on that key. Any other failure is reported on the key of the host.
    */
   private static Problem ofConnection(String cause, CdcConfig config) {
     for (String key : FACTORY_KEYS) {

@@ -20,8 +20,7 @@ public record Remedies(ConnectorModel connector) {
   }
 
   /**
-   * Returns the end of the error message about a record that Kafka has refused after the task had
-   * sent it alone, without any later record.
+   * Returns the advice that ends the error message about a record that Kafka has refused. The advice is for a record that the task has sent individually, so that no later record was in flight.
    */
   public String afterRefusal() {
     if (connector.parks()) {

@@ -15,13 +15,11 @@ import org.outboxconnect.connect.internal.cdc.store.HeldStore;
 public record Culprit(String reason, boolean mayConcernTopic) {
 
   /**
-   * An SMT has dropped the event after a trial run on a copy of the SMTs (see {@code ChainProbe}),
-   * possibly because the trial run made the SMT take the event for a duplicate. Only an operator
-   * retries such an event.
+   * The reason for an event that an SMT has dropped after a trial run. In a trial run, the task passes an event through a second instance of each SMT without sending it (see {@code ChainProbe}). An SMT that removes duplicates may then mistake the real send for a duplicate. The relay does not retry such an event automatically, so an operator has to retry it.
    */
   public static final Culprit DROPPED = new Culprit("dropped-after-probe", false);
 
-  /** Kafka, an SMT or a converter has failed for the event, with an exception of this name. */
+  /** Returns the reason for an event on which Kafka, an SMT or a converter has failed with the named exception. */
   public static Culprit failedWith(String exception) {
     return new Culprit(exception, true);
   }
@@ -31,7 +29,7 @@ public record Culprit(String reason, boolean mayConcernTopic) {
         reason, "sending it failed with %s. [Hint: see outboxctl parked list]".formatted(reason));
   }
 
-  /** Parks the stored event that has this sequence number. */
+  /** Parks the event that has this sequence number in the table {@code outbox_held}. */
   void recordIn(HeldStore store, long sequence, String topic) throws SQLException {
     if (mayConcernTopic) {
       store.parkRefused(sequence, topic, reason);
