@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.status;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Formats numbers for every output: rounded, with units, and independent of the locale. */
+/** Formats numbers for people to read, in the same way in all of the monitor's outputs. The numbers are rounded, have units, and do not depend on the locale. */
 public final class Human {
 
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
@@ -18,7 +18,7 @@ public final class Human {
     return bytes((double) bytes);
   }
 
-  /** Formats a computed size in the same way. */
+  /** Formats a size that need not be a whole number, in the same way as {@link #bytes(long)}. */
   public static String bytes(double bytes) {
     double value = Math.abs(bytes);
     int unit = 0;

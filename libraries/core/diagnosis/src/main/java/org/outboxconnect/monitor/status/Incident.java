@@ -14,11 +14,11 @@ import org.outboxconnect.monitor.verdict.Severity;
 /**
  * A finding together with the other findings that it causes.
  *
- * @param cause the finding that explains the others, raised to the highest severity among them all
+ * @param cause the finding that explains the others. Its severity is raised to the highest severity of any finding in the incident.
  */
 public record Incident(Finding cause, List<Finding> effects) {
 
-  /** Groups the findings of a status, most severe first. */
+  /** Groups the findings of a status into incidents, and returns the most severe incident first. */
   public static List<Incident> of(MonitorStatus status) {
     List<Finding> all = status.findings();
     Map<Finding, List<Finding>> groups = new LinkedHashMap<>();
@@ -38,8 +38,7 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Returns the finding with the actions of its cause, so that all alerts of one incident give the
-   * same advice. If any finding of the incident recommends a spill, that action is included too,
+   * Returns a copy of the given finding, in which the recommended actions are replaced by those of the incident's cause. All alerts of one incident thus give the operator the same advice. If any finding of the incident recommends {@code outboxctl spill}, that action is included too,
    * because a spill helps regardless of why the slot has stalled.
    */
   static Finding advised(Finding finding, List<Finding> all, MonitorStatus status) {
@@ -97,8 +96,7 @@ public record Incident(Finding cause, List<Finding> effects) {
   }
 
   /**
-   * Identifies the relays that a finding is about, by the names of their slots. The empty name
-   * stands for the polling relay, if a database has only one.
+   * Identifies the relays that a finding is about, by the names of their slots. A polling relay has no slot. It is identified by the empty string if the database has only one polled outbox, and by the name of its outbox if there are several.
    */
   private static List<String> relays(Finding finding, MonitorStatus status) {
     Subject subject = finding.subject();

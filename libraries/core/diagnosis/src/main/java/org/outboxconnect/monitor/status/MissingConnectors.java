@@ -13,9 +13,7 @@ import org.outboxconnect.monitor.sample.RelayStatus;
 import org.outboxconnect.monitor.verdict.ConnectorRules;
 
 /**
- * Finds the slots and polled outboxes that nothing reads, and whose connector Kafka Connect does
- * not have. Both conditions are required, because a connector that Connect does not have could also
- * mean that the monitor was given a wrong name.
+ * Reports connectors that are missing. A slot or a polled outbox is reported if nothing reads it, and if its connector does not exist in Kafka Connect. The second condition is not enough on its own, because the monitor may just have been given a wrong connector name.
  */
 final class MissingConnectors {
 
@@ -37,7 +35,7 @@ final class MissingConnectors {
     return List.copyOf(findings.values());
   }
 
-  /** Whether a finding says why this connector's state cannot be read. */
+  /** Whether one of this class's findings reports the connector as missing, which explains why the connector's state cannot be read. */
   boolean explains(ConnectorStatus connector) {
     return reported.contains(connector);
   }
@@ -64,9 +62,7 @@ final class MissingConnectors {
   }
 
   /**
-   * Returns the slot's connector, or the polling connector if there is no slot, provided that Kafka
-   * Connect has none of the candidates. The candidates are the server's connectors with that slot,
-   * and its connectors whose slot and state are both unknown.
+   * Returns the missing connector that should read the slot. If {@code slot} is null, it returns the missing polling connector. The candidates are the server's monitored connectors that have this slot, and those whose slot and state are both unknown. The result is empty unless Kafka Connect has reported that none of the candidates exists.
    */
   private Optional<ConnectorStatus> absent(String server, @Nullable String slot) {
     List<ConnectorStatus> candidates =

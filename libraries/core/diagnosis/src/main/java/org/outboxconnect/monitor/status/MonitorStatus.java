@@ -8,11 +8,11 @@ import org.outboxconnect.monitor.verdict.Thresholds;
 /**
  * A snapshot of the monitor's status. Immutable.
  *
- * @param at the moment, by the monitor's clock
+ * @param at the time of the snapshot, by the monitor's clock
  * @param pollInterval time between two polls
- * @param servers one for each configured server, in order
- * @param connectors one for each configured connector, in order
- * @param canaries one for each slot with a canary
+ * @param servers the status of each configured server, in the order of the configuration
+ * @param connectors the status of each configured connector, in the order of the configuration
+ * @param canaries the status of the canary of each slot that has one
  * @param thresholds the thresholds that the findings are based on
  */
 public record MonitorStatus(
@@ -41,8 +41,7 @@ public record MonitorStatus(
   }
 
   /**
-   * Each slot once, even if its server is monitored through several databases. The slot's status is
-   * taken from the database whose outbox the slot relays, or else from the first database.
+   * Returns the status of each slot. A slot appears only once, even if the monitor sees it through several databases of the same server. The slot's status is taken from the database whose outbox the slot relays. If there is no such database, the first database is used.
    */
   public List<SlotStatus> slots() {
     return DistinctSlots.of(this);
@@ -56,7 +55,7 @@ public record MonitorStatus(
     return Findings.of(this);
   }
 
-  /** Each outbox of which something is known, in the order of servers. */
+  /** Returns the outboxes that each server's last successful poll has found, in the order of the servers. */
   public List<ServerOutbox> outboxes() {
     return servers.stream()
         .flatMap(server -> server.outboxes(server.isStale(at, pollInterval)))

@@ -14,8 +14,7 @@ import org.outboxconnect.monitor.watch.OutboxMode;
  * The state of one outbox.
  *
  * @param sample what the poll found
- * @param oldestUnpublished an upper bound on the age of its undelivered events, or an estimate if
- *     the relay reports no progress; null if unknown
+ * @param oldestUnpublished an upper bound on the age of the outbox's undelivered events; null if unknown. It is only an estimate if the relay does not report how far it has published.
  * @param lateness the most severe diagnosis, or a summary of a healthy outbox
  * @param diagnoses everything that is wrong, most severe first
  */
@@ -30,7 +29,7 @@ public record OutboxStatus(
     diagnoses = List.copyOf(diagnoses);
   }
 
-  /** An outbox with no diagnosis other than its lateness. */
+  /** Creates a status whose only diagnosis is derived from {@code lateness}. If the severity of {@code lateness} is OK, the status has no diagnosis. */
   public OutboxStatus(
       OutboxSample sample, @Nullable Duration oldestUnpublished, Lateness lateness) {
     this(
@@ -49,7 +48,7 @@ public record OutboxStatus(
                     lateness.actions())));
   }
 
-  /** Whether a polled outbox could not be read. */
+  /** Whether the outbox has a polling relay, and the monitor could not read the age of the outbox's waiting events. */
   public boolean isUnseen() {
     return oldestUnpublished == null && sample.watch().mode() == OutboxMode.POLLING;
   }

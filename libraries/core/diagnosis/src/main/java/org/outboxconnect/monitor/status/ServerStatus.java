@@ -16,7 +16,7 @@ import org.outboxconnect.monitor.sample.Reading;
  * @param lastAttempt when the newest poll began; null before the first one
  * @param polls polls since the monitor started
  * @param failedPolls how many of those polls failed
- * @param events what happened to the server lately, oldest first; at most {@link #MOST_EVENTS}
+ * @param events recent changes of the server itself (see {@link Event}), oldest first; at most {@link #MOST_EVENTS}
  */
 public record ServerStatus(
     String server,
@@ -27,7 +27,7 @@ public record ServerStatus(
     long failedPolls,
     List<Event> events) {
 
-  /** How many events are kept. */
+  /** The maximum number of entries in {@code events}. */
   public static final int MOST_EVENTS = 20;
 
   /** The status is stale after this many poll intervals without a successful poll. */
@@ -39,11 +39,11 @@ public record ServerStatus(
   }
 
   /**
-   * A server event, such as a role change, as opposed to a fault of a slot.
+   * Something that has happened to the server itself, such as a change from standby to primary. It is neither an outbox event nor a fault of a slot.
    *
    * @param at when it was seen
    * @param kind a word in lower case, for example {@code role_changed}
-   * @param text a sentence
+   * @param text a sentence that describes what has happened
    */
   public record Event(Instant at, String kind, String text) {}
 

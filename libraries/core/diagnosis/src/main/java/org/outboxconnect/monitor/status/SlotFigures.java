@@ -9,17 +9,14 @@ import org.outboxconnect.monitor.verdict.Absence;
 
 /**
  * The figures that the monitor shows for one slot. A figure is null if it is unknown or the slot
- * does not exist. A lost slot retains nothing, whatever positions it still shows.
+ * does not exist. A lost slot, which is a slot that PostgreSQL has invalidated, counts as retaining nothing, even if {@code pg_replication_slots} still shows positions for it.
  *
  * @param retainedBytes WAL that the server keeps for the slot
- * @param confirmedLagBytes WAL that could be decoded and isn't confirmed
- * @param pinnedBytes WAL kept although it is confirmed, because a transaction that began there is
- *     open
+ * @param confirmedLagBytes WAL that is available for decoding, and that the slot's reader has not confirmed yet
+ * @param pinnedBytes WAL that the slot's reader has confirmed, but that the server keeps because a transaction that began in that WAL is still open
  * @param safeBytes how much more WAL can be written before the server may remove what the slot
  *     needs; negative once the server may remove that WAL
- * @param silence the time since the consumer's last status update. The server computes this time,
- *     so it includes the skew between the server's and the consumer's clocks. If the monitor itself
- *     has seen no new update for longer, that longer time is used
+ * @param silence the time since the slot's reader last sent a status update on its replication connection. The server computes this time from the reader's timestamp, so it includes the skew between their clocks. If the monitor itself has seen no new update for longer, that longer time is used
  * @param inactive how long the slot has been inactive, according to the server or the monitor
  * @param catalogXminAge the age, in transactions, of the oldest catalog row version that the slot
  *     retains
@@ -38,7 +35,7 @@ public record SlotFigures(
   private static final SlotFigures NONE =
       new SlotFigures(null, null, null, null, null, null, null, null);
 
-  /** The figures of a slot at its poll. */
+  /** Returns the slot's figures as of the poll that its status comes from. */
   public static SlotFigures of(SlotStatus status) {
     SlotSample slot = status.assessment().sample();
     return slot == null ? NONE : of(status.look(), slot, status.assessment().absence());

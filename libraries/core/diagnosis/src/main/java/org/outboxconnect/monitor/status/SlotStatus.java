@@ -8,9 +8,9 @@ import org.outboxconnect.monitor.verdict.SlotAssessment;
  * One slot as the monitor shows it, for example on its status page.
  *
  * @param server name of the configured server that reported it
- * @param look the poll that it comes from
- * @param assessment its assessment
- * @param trend how it moved over the last half hour, oldest first; empty if the slot does not exist
+ * @param look the result of the monitor's poll that this status comes from
+ * @param assessment what the monitor has concluded about the slot from that poll
+ * @param trend the slot's measurements of the last half hour, such as its retained WAL, oldest first; empty if the slot does not exist
  * @param stale whether the poll is too old to rely on
  */
 public record SlotStatus(

@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.status;
 
 import java.util.Locale;
 
-/** Spells constants the same way in every output. */
+/** Formats enum constants, so that all of the monitor's outputs spell them in the same way. */
 public final class Words {
 
   private Words() {}

@@ -7,13 +7,10 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.sample.WalSender;
 
 /**
- * How long a slot's consumer has been silent or disconnected. The server's values are exact but
- * incomplete: they reset when the server restarts, exist for inactive slots only from PostgreSQL
- * 17, and date status updates by the consumer's clock. If the monitor has observed a longer time,
- * that time is used; it is a lower bound.
+ * How long a slot's consumer, which is the connector or standby that reads the slot, has been silent or disconnected. The server reports these times exactly, but with three limitations. The times start over when the server restarts. The time of an inactive slot is reported only from PostgreSQL 17. And the time of a status update comes from the consumer's clock. The monitor therefore also measures both times across its own polls, which gives a lower bound. If the monitor's time is longer than the server's, the monitor's time is used.
  *
  * @param silence time since the consumer's last status update; null if no consumer is connected, or
- *     its walsender is not visible
+ *     if the monitor cannot see the walsender process that serves the consumer
  * @param inactive how long the slot has been inactive; null while it is active
  */
 public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
@@ -36,8 +33,7 @@ public record Absence(@Nullable Duration silence, @Nullable Duration inactive) {
   }
 
   /**
-   * How long the slot has been inactive. A synced copy on a standby never has a consumer, so only
-   * the server's value applies to it.
+   * How long the slot has been inactive. A slot that a standby syncs from the primary never has a consumer, so the monitor always sees it as inactive. For such a slot, only the time that the server reports is used.
    */
   static @Nullable Duration inactive(SlotSample slot, SlotHistory moves) {
     Duration told = slot.use().inactiveFor();

@@ -24,7 +24,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   /** The commands for a database and a connector whose addresses are unknown. */
   public static final Commands UNKNOWN = new Commands("", null);
 
-  /** How the action that offers {@code outboxctl spill} begins. */
+  /** The first words of the action that recommends {@code outboxctl spill}. */
   public static final String SPILL =
       "To release the slot's WAL meanwhile without losing events, run ";
 
@@ -33,7 +33,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
     return new Commands(database, other);
   }
 
-  /** Returns the commands for the database of a slot, which need not be the monitored one. */
+  /** Returns the commands for the database that a slot belongs to. That database can differ from the database to which the monitor is connected. */
   public Commands in(@Nullable SlotSample slot) {
     String name = slot == null ? null : slot.identity().database();
     return name == null || database.isEmpty()
@@ -83,8 +83,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   }
 
   /**
-   * Returns the {@code --schema} option, or an empty string if the schema is unknown. Stores other
-   * than PostgreSQL have no schemas to choose between.
+   * Returns the {@code --schema} option for this schema name. The result is empty if the name is empty. It is also empty for a database other than PostgreSQL, because such a database has no schemas to choose between.
    */
   String inSchema(String name) {
     return name.isEmpty() || StoreUrl.isStoreUrl(database) ? "" : " --schema " + shellWord(name);
@@ -98,8 +97,7 @@ public record Commands(String database, @Nullable ConnectSample connector) {
   }
 
   /**
-   * Formats the {@code outboxctl install} command that recreates a deleted connector. If the
-   * connector's name is unknown, it uses the slot's name, because by default that command gives the
+   * Formats the {@code outboxctl install} command that recreates a deleted connector. If the connector's name is unknown, the slot's name is used instead, because by default {@code outboxctl install} gives the
    * connector and the slot the same name.
    */
   String install(RelayStatus outbox, @Nullable String name, String worker) {

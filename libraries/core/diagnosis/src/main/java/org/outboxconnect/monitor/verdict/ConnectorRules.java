@@ -12,12 +12,11 @@ import org.outboxconnect.monitor.sample.ConnectSample;
 import org.outboxconnect.monitor.sample.Reading;
 import org.outboxconnect.monitor.sample.RelayStatus;
 
-/** Faults that show when a slot is compared with its connector in Kafka Connect. */
+/** The monitor's rules that use what Kafka Connect reports about a connector. They detect faults of the connector itself, and mismatches between the connector and its slot. */
 public final class ConnectorRules {
 
   /**
-   * How long skipped events are reported. The report expires because the monitor cannot detect that
-   * they were resent.
+   * How long the monitor keeps reporting that events may have been skipped. The finding expires after this time, because the monitor cannot detect whether an operator has resent the events.
    */
   private static final Duration REMEMBERED = Duration.ofHours(1);
 
@@ -28,7 +27,7 @@ public final class ConnectorRules {
 
   private ConnectorRules() {}
 
-  /** The path of a connector in Kafka Connect's REST API, with a placeholder if it is unknown. */
+  /** The path of a connector in Kafka Connect's REST API, with a placeholder for the name if the connector is unknown. */
   public static String path(@Nullable ConnectSample connector) {
     return ConnectorModel.path(connector == null ? "NAME" : connector.connector());
   }
@@ -135,10 +134,7 @@ public final class ConnectorRules {
    * Detects that events may have been skipped, because the slot is ahead of Connect's offsets or
    * was recreated.
    *
-   * <p>A connector confirms only offsets that Connect has stored, so a slot beyond them was
-   * recreated, or the offsets were changed. Once the connector stores newer offsets, the slot is no
-   * longer ahead of them. From then on, only the reset of the slot's decoding statistics shows that
-   * it was recreated.
+   * <p>A connector confirms to its slot only the offsets that Connect has stored. If the slot is ahead of those offsets, then either the slot was recreated or someone has changed the offsets. That evidence disappears as soon as the connector stores newer offsets. The rule therefore also reports a slot whose decoding statistics have started over, which is then the only sign that the slot was recreated.
    */
   static Optional<Judgement> gap(Situation now) {
     Duration ahead = now.history().aheadOfConnect();

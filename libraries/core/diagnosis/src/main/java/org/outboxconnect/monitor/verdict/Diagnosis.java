@@ -3,11 +3,11 @@ package org.outboxconnect.monitor.verdict;
 import java.util.List;
 
 /**
- * One thing that is wrong.
+ * A problem that a rule has found, with advice for the operator.
  *
  * @param kind selects the alert and the runbook
  * @param severity how much it matters
- * @param cause the impact, then the likely cause
+ * @param cause a text that first states the problem's impact and then its likely cause
  * @param actions what to do, in order; commands are in backticks
  */
 public record Diagnosis(FindingKind kind, Severity severity, String cause, List<String> actions) {

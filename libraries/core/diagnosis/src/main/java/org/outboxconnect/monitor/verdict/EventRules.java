@@ -20,7 +20,7 @@ import org.outboxconnect.schema.internal.OutboxProblem;
 /** Diagnoses the events of an outbox that its relay has parked, quarantined, failed on or lost. */
 record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
 
-  /** How long a publish error stays a finding. */
+  /** How long the relay's last failure to publish is reported as a finding. */
   private static final Duration RECENT = Duration.ofMinutes(5);
 
   List<Diagnosis> diagnoses() {
@@ -46,7 +46,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
     return Optional.of(new Diagnosis(EVENTS_PARKED, severity, cause, repairs(parked.oldestId())));
   }
 
-  /** Returns the actions for a parked event, whose ID is empty if this role may not read it. */
+  /** Returns the steps that an operator should take for a parked event. The event's ID is empty if the database role that has read the outbox's status may not see the ID. */
   private List<String> repairs(String id) {
     String list =
         "List all parked events with %s. If the service of an SMT or a converter is down, discard nothing, because the relay retries by itself"
@@ -70,8 +70,7 @@ record EventRules(RelayStatus status, Thresholds limits, Commands commands) {
 
   /**
    * Diagnoses events that the relay holds because it cannot write to their topic. This is reported
-   * as PUBLISH_ERRORS. It is not reported as NEEDS_REPAIR, because the monitor would then present
-   * it as the cause of a failed or missing connector.
+   * as PUBLISH_ERRORS. The other problems in the outbox's status are reported as NEEDS_REPAIR, but that kind does not fit here. The monitor treats NEEDS_REPAIR as the cause of a failed or missing connector, and an unwritable topic explains neither.
    */
   private Optional<Diagnosis> topic() {
     OutboxProblem problem =

@@ -93,7 +93,7 @@ public enum FindingKind {
     this.verdict = verdict;
   }
 
-  /** The first kind that has the given verdict; null for the verdicts of a healthy slot. */
+  /** Returns the default kind of finding for a verdict, which is the first kind declared with that verdict. {@code UNKNOWN} gives {@code STATUS_UNKNOWN}, and the verdicts of a healthy slot give null. */
   static @Nullable FindingKind of(Verdict verdict) {
     return verdict == Verdict.UNKNOWN
         ? STATUS_UNKNOWN
@@ -123,8 +123,7 @@ public enum FindingKind {
   }
 
   /**
-   * The name of this condition in {@code outboxctl doctor}. It is the label with hyphens, unless a
-   * release has already published the condition under another name.
+   * The name of this condition in {@code outboxctl doctor}. The name is the {@link #label} with hyphens instead of underscores. If a release of {@code outboxctl} has already used another name for the condition, that name is kept.
    */
   public String rule() {
     return ruleName == null ? label().replace('_', '-') : ruleName;
@@ -140,14 +139,13 @@ public enum FindingKind {
     return "docs/runbooks/" + alertName + ".md";
   }
 
-  /** Whether it reports missing information instead of a fault. */
+  /** Whether this kind of finding reports missing information instead of a fault. */
   public boolean isUnknown() {
     return this == STATUS_UNKNOWN || this == CONNECT_UNREACHABLE;
   }
 
   /**
-   * Whether it is an alert about a slot's headroom, which is how close the slot is to a limit. Only
-   * the log and webhooks receive these alerts.
+   * Whether this kind of finding is about a slot's headroom, which is how close the slot is to a limit, such as the limit on the WAL that it may retain. The monitor sends alerts of these kinds only to its log and to webhooks.
    */
   public boolean isAboutHeadroom() {
     return this == SLOT_UNRESERVED || this == SLOT_EXHAUSTION || this == SLOT_TOO_SMALL;

@@ -14,13 +14,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param verdict the slot's state
  * @param severity how much it matters
- * @param evidence the numbers that it rests on
+ * @param evidence the measurements that support the verdict
  * @param cause the likely cause, as a sentence, which may begin with the impact on the events
  * @param actions what to do first, in order; at least three actions if the severity is {@link
  *     Severity#WARNING} or higher
  * @param kind selects the alert and the runbook; null if the slot is healthy
- * @param reason the cause without the impact. Another finding can quote it after stating its own
- *     impact
+ * @param reason the text of {@code cause} without the part about the impact. Another finding, such as the one about late events, can state its own impact and then quote this text
  */
 public record Judgement(
     Verdict verdict,
@@ -54,7 +53,7 @@ public record Judgement(
     }
   }
 
-  /** Creates a judgement whose cause names no separate impact. */
+  /** Creates a judgement whose {@code reason} is the whole text of {@code cause}. */
   public Judgement(
       Verdict verdict,
       Severity severity,
@@ -65,7 +64,7 @@ public record Judgement(
     this(verdict, severity, evidence, cause, actions, kind, cause);
   }
 
-  /** Derives the kind from the verdict. */
+  /** Creates a judgement whose kind of finding is derived from the verdict. */
   public Judgement(
       Verdict verdict,
       Severity severity,
@@ -99,7 +98,7 @@ public record Judgement(
     return new Judgement(verdict, severity, evidence, cause, all, kind, reason);
   }
 
-  /** Builds a judgement. Unknown numbers are omitted. */
+  /** Builds a judgement. A measurement that is null is left out of the evidence. */
   static final class Draft {
 
     private final Verdict verdict;
@@ -119,7 +118,7 @@ public record Judgement(
       return bytes == null ? this : count(name + "_bytes", bytes);
     }
 
-    /** Adds a count as evidence. Beyond 2^53 the number is rounded. */
+    /** Adds a count as evidence. The count is stored as a double, so a count above 2^53 is rounded. */
     Draft count(String name, long count) {
       return number(name, (double) count);
     }
@@ -145,7 +144,7 @@ public record Judgement(
       return this;
     }
 
-    /** Completes the judgement, in the form that rules return. */
+    /** Builds the judgement with these recommended actions. The result is never empty. It is an {@code Optional} only because that is the return type of the rules that call this method. */
     Optional<Judgement> doing(String... actions) {
       return Optional.of(
           new Judgement(verdict, severity, evidence, cause, List.of(actions), kind, reason));

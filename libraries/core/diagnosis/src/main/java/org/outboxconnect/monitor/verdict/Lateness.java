@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.sample.OutboxSample;
 
 /**
- * The summary of an outbox: its most severe diagnosis, or how long its events wait.
+ * The summary of an outbox's health. If something is wrong, the summary is the outbox's most severe diagnosis. For a healthy outbox, it says how long the events have been waiting.
  *
  * @param severity how much it matters
- * @param cause the impact, then the likely cause
+ * @param cause a text that first states the problem's impact and then its likely cause
  * @param actions what to do, in order
  */
 public record Lateness(Severity severity, String cause, List<String> actions) {
@@ -22,7 +22,7 @@ public record Lateness(Severity severity, String cause, List<String> actions) {
     actions = List.copyOf(actions);
   }
 
-  /** Summarizes an outbox without regard to its slots; {@code oldest} is null if unknown. */
+  /** Summarizes an outbox without considering its slots. {@code oldest} is the age of the oldest undelivered event, or null if that age is unknown. */
   public static Lateness of(OutboxSample outbox, @Nullable Duration oldest, Thresholds limits) {
     return new OutboxRules(outbox, oldest, List.of(), limits).summary();
   }

@@ -14,10 +14,7 @@ import org.outboxconnect.monitor.sample.WalDirectory;
 
 /**
  * Detects WAL growth that no slot causes: the archiver is failing, or the WAL directory is far
- * larger than slots and settings explain. There is no verdict for this, so it is reported as {@link
- * Verdict#UNKNOWN}, once per server. It is attached to the slot that an operator would suspect: the
- * slot that retains the most WAL. Slots that the configuration lists as expected take precedence
- * over all others.
+ * larger than slots and settings explain. Verdicts describe slots, and none of them fits such growth, so the finding has the verdict {@link Verdict#UNKNOWN}. The finding is reported once per server. It is attached to the slot that retains the most WAL, because an operator would suspect that slot. If any existing slots are listed as expected in the configuration, the slot is chosen from among those.
  */
 final class NonSlotWalRules {
 
@@ -58,7 +55,7 @@ final class NonSlotWalRules {
         .bytes("unexplained_wal", UnexplainedWal.bytes(sample).orElse(null));
   }
 
-  /** Adds the judgement to one slot, if any slot exists. */
+  /** Adds the judgement, which is the result of {@link #judge}, to the assessment of the slot that an operator would suspect. If no slot exists, the assessments are unchanged. */
   static List<SlotAssessment> attach(Judgement judgement, List<SlotAssessment> slots) {
     Optional<SlotAssessment> blamed =
         slots.stream()

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * need the full installation. The one-table setup has no SQL functions, fallback rows or safety
  * copies, and {@code outboxctl} cannot repair it.
  *
- * @param commands writes the commands for the slot's connector
+ * @param commands formats the commands that the advice recommends, for the slot's connector
  */
 record OneTableAdvice(Commands commands) {
   static final String PRESET = "connector-configs/outbox-one-table.json";
@@ -19,7 +19,7 @@ record OneTableAdvice(Commands commands) {
   private static final String WRITE_AGAIN =
       "Write the missing events again, from your service's data or from the table's RETAINED rows";
 
-  /** The judgement with actions that work in this setup. */
+  /** Returns a copy of a rule's result, whose recommended actions work in the one-table setup. */
   Judgement applyTo(Judgement judgement) {
     List<String> actions =
         replacement(judgement.kind())

@@ -25,8 +25,7 @@ final class ProgressRules {
   private ProgressRules() {}
 
   /**
-   * Detects that decoding is spilling one large transaction to disk. The spilled bytes grow while
-   * the transaction is still open, before any event is late.
+   * Detects that PostgreSQL's logical decoding is writing one large transaction to temporary files. PostgreSQL calls that spilling, which is unrelated to {@code outboxctl spill}. The spilled bytes already grow while the transaction is open, so this rule can match before any event is late.
    */
   static Optional<Judgement> giantTransaction(Situation now) {
     Duration spilling = now.history().spilling();
@@ -73,7 +72,7 @@ final class ProgressRules {
   /**
    * Detects an open write transaction that pins WAL, which means that the slot must retain WAL that
    * is already confirmed: {@code confirmed_flush_lsn} advances but {@code restart_lsn} does not.
-   * Read-only transactions pin nothing.
+   * A read-only transaction does not have that effect.
    */
   static Optional<Judgement> transactionPinned(Situation now) {
     Duration flat = now.history().restartFlat();
@@ -119,8 +118,7 @@ final class ProgressRules {
   }
 
   /**
-   * Detects a slot that retains WAL because its outbox is idle. Without an event or a heartbeat,
-   * the connector cannot confirm the WAL of other tables.
+   * Detects a slot that retains WAL because its outbox is idle. A connector confirms a position only when it has received an event or a heartbeat. If neither arrives, the slot retains all the WAL that is written for other tables.
    */
   static Optional<Judgement> idlePinned(Situation now) {
     if (!now.isLogical()

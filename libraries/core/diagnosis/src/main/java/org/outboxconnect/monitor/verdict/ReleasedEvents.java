@@ -8,20 +8,17 @@ import org.outboxconnect.monitor.sample.OutboxSample;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
 /**
- * Suppresses the finding about late events for one poll after parked events were released, which
- * means that the relay may retry them. A parked event is already old when it is released, so the
- * relay gets one poll to publish it.
+ * Suppresses the finding about late events for one of the monitor's polls after parked events were released. Releasing a parked event lets the relay retry it. Such an event is already old, so it would count as late at once. This class gives the relay until the monitor's next poll to publish the event.
  */
 public final class ReleasedEvents {
 
   private final Map<OutboxWatch, Long> parkedWhileOnTime = new HashMap<>();
 
-  /** Starts without a previous poll. */
+  /** Creates an instance that has not seen any poll yet. */
   public ReleasedEvents() {}
 
   /**
-   * Returns the diagnoses, omitting the one about late events if the previous poll found no late
-   * events and the number of parked events has fallen since. Call this method once for each poll of
+   * Returns the diagnoses that should be reported. The diagnosis about late events is omitted if the previous poll found no late events, and the number of parked events has fallen since that poll. Call this method once for each poll of
    * an outbox.
    */
   public List<Diagnosis> without(OutboxSample outbox, List<Diagnosis> diagnoses) {

@@ -1,17 +1,17 @@
 package org.outboxconnect.monitor.verdict;
 
-/** How much a verdict matters, least first. */
+/** How urgent a verdict is. The constants are declared from the least to the most urgent. */
 public enum Severity {
   /** Nothing to do. */
   OK,
   /** Informational; may resolve without action. */
   INFO,
-  /** Needs an action on a working day. */
+  /** An operator has to act, but that can wait until the next working day. */
   WARNING,
   /** Needs an action now. */
   CRITICAL;
 
-  /** The higher of the two. */
+  /** Returns this severity or the other severity, whichever is higher. */
   public Severity atLeast(Severity other) {
     return compareTo(other) < 0 ? other : this;
   }

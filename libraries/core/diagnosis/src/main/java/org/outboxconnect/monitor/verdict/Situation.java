@@ -23,16 +23,16 @@ import org.outboxconnect.monitor.sample.WalStatus;
 import org.outboxconnect.monitor.watch.Expectations;
 
 /**
- * The input of the rules for a slot that exists.
+ * Everything that the monitor's rules need to know in order to diagnose one existing slot.
  *
- * @param server the sample that contains the slot
+ * @param server the data that the monitor's latest poll has read from the slot's server
  * @param slot the slot
- * @param history the slot's history, ending with this sample
+ * @param history the slot's history, up to and including the latest poll
  * @param headroom how much more WAL the slot can retain
  * @param forecast how long the headroom will last
  * @param stuck whether the slot is failing to catch up
  * @param limits the thresholds of the rules
- * @param expectations the slots that should be there
+ * @param expectations the slots that should exist on the server
  * @param commands formats the commands that the advice recommends, for the slot's database and
  *     connector
  */
@@ -47,7 +47,7 @@ record Situation(
     Expectations expectations,
     Commands commands) {
 
-  /** The size of a WAL segment. Several rules ignore distances up to this size as noise. */
+  /** The size of a WAL segment. Several rules treat lag or retained WAL up to this size as noise, and ignore it. */
   long segmentBytes() {
     return server.around().knownSettings().segmentBytes();
   }
@@ -72,7 +72,7 @@ record Situation(
     return value != null && value > bytes;
   }
 
-  /** Whether the configuration names the slot, or a registered or one-table outbox uses it. */
+  /** Whether the slot is supposed to exist. That is the case if the monitor's configuration names the slot. It is also the case if the slot is used by an outbox in the registry, or by a one-table setup. */
   boolean isExpected() {
     return expectations.slots().contains(slot.name())
         || outboxes().stream().anyMatch(OutboxSample::needsItsSlots);
@@ -102,12 +102,12 @@ record Situation(
     return slot.identity().logical();
   }
 
-  /** What reads the slot, for messages. */
+  /** Returns the noun that messages use for the slot's reader. */
   String reader() {
     return isLogical() ? "connector" : "standby";
   }
 
-  /** What happens while the slot does not advance, for messages. */
+  /** Returns the sentence with which messages describe the impact of a slot that does not advance. */
   String impact() {
     return outboxes().isEmpty() ? "WAL is accumulating" : "Events are not being published";
   }
@@ -125,8 +125,7 @@ record Situation(
   }
 
   /**
-   * Whether the slot was unused, or its connector paused, a short time ago. A connector confirms
-   * nothing until its first offset flush, however long it was stopped.
+   * Whether the slot was unused, or its connector paused, a short time ago. After a connector resumes, it confirms nothing until its first offset flush. During that time, even WAL that has been unconfirmed for long is not a sign of a fault.
    */
   boolean hasJustResumed() {
     return history.wasHalted(limits.confirmFlat());
@@ -150,8 +149,7 @@ record Situation(
 
   /**
    * Whether a spill may explain that the slot is ahead of Connect's offset. A spill moves the slot
-   * past that offset. If anything else had moved the slot, the outbox's status would report a
-   * possible gap, so this is true only if it reports none.
+   * past that offset. If anything else had moved the slot, the outbox's status would report a possible gap. This method therefore returns true only if the status reports no gap.
    */
   boolean mayBeSpilled() {
     return cdcOutbox().filter(status -> status.possibleGap() == null).isPresent();
@@ -181,14 +179,14 @@ record Situation(
     return slot.sender().value();
   }
 
-  /** Whether the consumer is connected and has recently sent a status update. */
+  /** Whether the slot's reader is connected and has recently sent a status update. */
   boolean isResponsive() {
     return isActive()
         && sender().isPresent()
         && history.silent().compareTo(limits.silentWarning()) < 0;
   }
 
-  /** Whether the walsender has decoded all available WAL, except up to one segment in flight. */
+  /** Whether the slot's walsender process has decoded and sent all available WAL. A remainder of up to one segment is tolerated, because that much can be in flight. */
   boolean isDecoded() {
     return sender()
         .flatMap(sender -> Optional.ofNullable(sender.sent()))
@@ -217,9 +215,7 @@ record Situation(
   }
 
   /**
-   * Returns how long a slot must stand still to count as stuck. The time is shorter if the outage
-   * budget is small. That budget is how long the slot's consumer may be down before the slot
-   * reaches its WAL limit.
+   * Returns how long a slot must fail to advance before it counts as stuck. That is normally the threshold {@code trendWindow}. The time is limited to half of the outage budget, but is not reduced below {@code shortestTrend}. The outage budget is how long the slot's reader may be down before the slot reaches its WAL limit.
    */
   static Duration trendWindow(Thresholds limits, Forecast forecast) {
     Double budget = forecast.outageBudgetSeconds();

@@ -11,7 +11,7 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.watch.OutboxMode;
 import org.outboxconnect.monitor.watch.OutboxWatch;
 
-/** Faults of a slot or its publication. They apply whether or not the slot advances. */
+/** The monitor's rules that detect faults of a slot or its publication. These rules apply whether or not the slot advances. */
 final class SlotRules {
 
   /** Advice to drop a slot always includes this warning. */
@@ -21,8 +21,7 @@ final class SlotRules {
   static final String RESTORES_COPIES = ", which reports how many safety copies it restores";
 
   /**
-   * The advice to write again only the events of a reported gap. An event that is both restored and
-   * written again arrives twice.
+   * Advises the operator to write only those events again that are missing from a reported gap. {@code outboxctl recover} restores the other events, and an event that is both restored and written again would arrive twice.
    */
   static final String WRITE_ONLY_THE_GAP =
       "Write events again only if recover reports a possible gap, and only those missing from that gap (docs/operations/slot-recovery.md#what-can-still-be-lost)";
@@ -30,8 +29,7 @@ final class SlotRules {
   private SlotRules() {}
 
   /**
-   * Detects a lost slot. A lost slot has no WAL positions, so a rule that computed its lag from
-   * those positions would find it healthy.
+   * Detects a lost slot, which is a slot that PostgreSQL has invalidated. This needs its own rule, because a lost slot has no WAL positions. A rule that computed the lag from those positions would find the slot healthy.
    */
   static Optional<Judgement> lost(Situation now) {
     if (!now.slot().isLost()) {
@@ -146,8 +144,7 @@ final class SlotRules {
   }
 
   /**
-   * Detects on the primary that a standby has no usable copy of a failover slot. The cause can be
-   * the fault that {@link #orphaned} detects on the standby, or another one.
+   * Detects on the primary that a standby has no usable copy of a failover slot, which is a slot that PostgreSQL should sync to the standbys. One possible cause is the leftover slot that {@link #orphaned} detects on the standby.
    */
   static Optional<Judgement> unsynced(Situation now) {
     Duration lasted = now.history().unsynced();

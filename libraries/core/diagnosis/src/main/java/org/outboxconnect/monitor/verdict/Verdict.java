@@ -2,7 +2,7 @@ package org.outboxconnect.monitor.verdict;
 
 import java.util.Locale;
 
-/** The state of a slot. States that need different actions have different verdicts. */
+/** The state of a slot. States that need different actions have different verdicts. Here, the consumer is the connector or standby that reads the slot. */
 public enum Verdict {
   /** Events flow. */
   HEALTHY,
@@ -14,9 +14,9 @@ public enum Verdict {
   LAGGING,
   /** One large transaction is being decoded; nothing else can be confirmed meanwhile. */
   GIANT_TRANSACTION,
-  /** A transaction that has written and stays open keeps WAL from being removed. */
+  /** An open write transaction prevents the slot from releasing WAL. */
   TRANSACTION_PINNED,
-  /** No outbox event is pending, but without events the consumer cannot confirm unrelated WAL. */
+  /** The slot retains the WAL of other tables although no event is waiting. The consumer confirms a position only when it receives something, and the outbox is idle. */
   IDLE_PINNED,
   /** The consumer is connected but sends no status updates. */
   FROZEN_CONSUMER,
@@ -37,7 +37,7 @@ public enum Verdict {
   GAP,
   /** The publication doesn't publish the outbox. */
   PUBLICATION_WRONG,
-  /** The slot holds row versions back from vacuum. */
+  /** The slot's old {@code xmin} or {@code catalog_xmin} prevents vacuum from removing dead row versions. */
   HORIZON,
   /** The information needed for a verdict is unavailable. */
   UNKNOWN;

@@ -4,14 +4,12 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Controls the PostgreSQL driver's log, which repeats each failure at every attempt and quotes the
- * URL. Thread-safe.
+ * Turns off the PostgreSQL JDBC driver's own log. That log would repeat a failure at every connection attempt, and would quote the database URL. Thread-safe.
  */
 public final class DriverLog {
 
   /**
-   * The driver's logger. It is held strongly, because the log manager discards unreferenced loggers
-   * and their levels.
+   * The driver's logger. This field keeps a strong reference to it, because the log manager would discard an unreferenced logger together with the level that was set on it.
    */
   private static final Logger DRIVER = Logger.getLogger("org.postgresql");
 

@@ -5,7 +5,7 @@ import java.util.Set;
 /**
  * The slots that a server should have.
  *
- * @param slots their names; one that is missing on a primary raises an alert
+ * @param slots the names of those slots. The monitor raises an alert if such a slot is missing on a primary.
  */
 public record Expectations(Set<String> slots) {
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param table its table, without quotes
  * @param mode how events leave it
  * @param slot the slot that relays it; null if it is polled
- * @param publication what the slot's consumer subscribes to; null if none is to be checked
+ * @param publication the publication that the slot's connector reads; null if the monitor should not check a publication
  */
 public record OutboxWatch(
     String schema,
@@ -20,7 +20,7 @@ public record OutboxWatch(
     @Nullable String slot,
     @Nullable String publication) {
 
-  /** Requires a slot's name unless the outbox is polled, and rejects one if it is. */
+  /** Checks that a polled outbox has no slot name, and that every other outbox has a slot name. */
   public OutboxWatch {
     requireNonNull(schema, "schema");
     requireNonNull(table, "table");

@@ -2,7 +2,7 @@ package org.outboxconnect.contract.internal;
 
 import java.time.Duration;
 
-/** Delays that double, from the first up to the longest. */
+/** An exponential backoff between retries. The delay starts at {@code first}, and doubles after each failure until it reaches {@code longest}. */
 public record Backoff(Duration first, Duration longest) {
 
   private static final int MAX_DOUBLINGS = 30;

@@ -6,7 +6,8 @@ import java.util.stream.Stream;
 /** Walks the chain of an exception's causes. */
 public final class Causes {
 
-  private static final int MAX_LENGTH = 20; // also ends a circular chain
+  // The maximum number of exceptions to visit. The limit also stops the walk on a circular chain.
+  private static final int MAX_LENGTH = 20;
 
   private Causes() {}
 

@@ -20,7 +20,7 @@ public final class Daemons {
     };
   }
 
-  @SuppressWarnings("try") // The body does not use the scope, which only needs closing.
+  @SuppressWarnings("try") // The try block opens the scope only to close it afterwards.
   private static void runUntraced(Runnable work) {
     try (Scope untraced = JavaAgent.untraced()) {
       work.run();
@@ -42,7 +42,7 @@ public final class Daemons {
     };
   }
 
-  /** Runs work that may hang on a new thread, and waits for it for at most this long. */
+  /** Runs the work on a new thread, and waits at most {@code maxMillis} for it to finish. Use this method for work that may hang. */
   public static void runAndWait(String name, Runnable work, long maxMillis) {
     Thread thread = named(name).newThread(work);
     thread.start();

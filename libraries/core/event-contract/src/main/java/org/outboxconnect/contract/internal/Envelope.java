@@ -7,12 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The content of the column {@code payload} for an event with an explicit topic, which is a topic
  * that the event names itself. The envelope is a JSON object that wraps the topic and the record's
- * value. Its row is marked as {@link PayloadFormat#BYTES}, although that format is normally a JSON
- * string. A relay from a release without envelopes rejects that combination, and so cannot wrongly
- * publish the event to the topic of its aggregate type.
+ * value. The row's column {@code headers} declares the format {@link PayloadFormat#BYTES}, although a payload of that format is normally a JSON string and not an object. This mismatch is deliberate. A relay from a release without envelopes rejects such a row, and so cannot wrongly publish the event to the topic of its aggregate type.
  *
  * @param topic a valid topic name
- * @param value the record's value, as the column would store it in this format
+ * @param value the record's value, as the text that the column {@code payload} would hold for {@code format} if there were no envelope
  * @param original the record's partition, timestamp, key and headers; null unless an application
  *     has sent the record to the outbox through a Kafka producer
  */
@@ -25,32 +23,26 @@ public record Envelope(
   public static final String TYPE_PREFIX = "__topic.";
 
   /**
-   * The member of {@code headers} that makes PostgreSQL's write functions check the topic. The
-   * functions then remove this member. The functions of an earlier schema version reject the
-   * member, because its name is reserved.
+   * The name of the member of the JSON column {@code headers} that passes the explicit topic to the SQL write functions in PostgreSQL. The functions check that the relay allows this topic, and then remove the member. The functions of an earlier schema version reject an event with this member, because the member's name is reserved.
    */
   public static final String TOPIC_MEMBER = "__connect.outbox.topic";
 
-  /** The Connect header that carries {@link Original#headers} to the converter. */
+  /** The name of the internal Connect header that carries {@link Original#headers} to {@code OutboxConverter}, which restores those headers on the Kafka record. */
   public static final String HEADERS_NOTE = "__connect.outbox.headers";
 
   /**
-   * The member of {@code headers} that repeats {@link Original#timestamp} if the application set no
-   * timestamp. In that case, the record's timestamp is just the time of the send. If the timestamp
-   * in the envelope is corrected later, it differs from this member. The value is kept in {@code
-   * headers} because relays of earlier releases ignore it there, whereas they would reject an
-   * unknown member of the envelope.
+   * The name of the member of {@code headers} that shows that the application gave the record no timestamp. {@link Original#timestamp} is then just the time of the send, and this member repeats that value. The relay may replace such a timestamp if it delivers the record late. If the timestamp in the envelope has been corrected, it differs from this member, and the relay keeps it. The member is stored in {@code headers} because relays of earlier releases ignore it there, whereas they would reject an unknown member of the envelope.
    */
   public static final String SENT_AT = "__outbox.sentAt";
 
-  /** The member of {@code headers} with the application's own header {@code eventId}. */
+  /** The name of the member of {@code headers} that preserves the header {@code eventId} that the application has set on its record. */
   public static final String OWN_EVENT_ID = "__outbox.ownEventId";
 
   private static final int MAX_TEXT_KEY_BYTES = 255;
   private static final int MAX_HEX_KEY_BYTES = 32;
 
   /**
-   * The other parts of a producer's record.
+   * The partition, timestamp, key and headers of a record that an application has sent to the outbox through a Kafka producer.
    *
    * @param key the record's key in Base64
    * @param headers a JSON array of pairs, each with a name and a Base64 value or null
@@ -69,7 +61,7 @@ public record Envelope(
     }
   }
 
-  /** The aggregate type of a producer's record. */
+  /** Returns the aggregate type for a record that an application sends to this topic through a Kafka producer. */
   public static String aggregateTypeOf(String topic) {
     String type = TYPE_PREFIX + topic;
     return type.substring(0, Math.min(type.length(), Limits.AGGREGATE_TYPE_LENGTH));
@@ -89,12 +81,12 @@ public record Envelope(
         : "0x" + HexFormat.of().formatHex(key);
   }
 
-  /** Whether a column is meant to hold an envelope. It may still be malformed. */
+  /** Whether the text of the column {@code payload} is meant to be an envelope, given the format that the row declares. The envelope may still be malformed. */
   public static boolean isIn(PayloadFormat marked, @Nullable String column) {
     return marked == PayloadFormat.BYTES && column != null && column.startsWith("{");
   }
 
-  /** The column's text, with the spaces that jsonb would add. */
+  /** Returns the envelope as text for the column {@code payload}. The text has the spaces that PostgreSQL adds when it prints a jsonb value. */
   public String toJson() {
     StringBuilder json = new StringBuilder(value.length() + 256);
     json.append("{\"topic\": \"").append(topic).append('"');
@@ -108,7 +100,7 @@ public record Envelope(
     return json.append(value).append('}').toString();
   }
 
-  /** The approximate bytes of the value, and of the original's key and headers. */
+  /** Returns the approximate size in bytes of the record's value, plus the key and headers in {@code original} if that is present. */
   public long size() {
     long others =
         original == null

@@ -17,9 +17,7 @@ public final class ExplicitTopics {
   private static final String WILDCARD = ".*";
 
   /**
-   * Matches retry and dead-letter topics, whose records go through the outbox only if the topic is
-   * listed by name, not by a pattern. The outbox gives each record a new event ID, so a consumer
-   * would not recognize a redelivered event, and would apply it twice.
+   * Matches the names of retry and dead-letter topics. Records for such a topic go through the outbox only if the topic is listed by name, and not merely by a pattern. The reason is that these topics receive copies of events that were already delivered. The outbox would give each copy a new event ID, so a consumer would not recognize the event, and could apply it twice.
    */
   private static final Pattern RETRY_OR_DEAD_LETTER =
       Pattern.compile("(?i).*[-.](retry(-\\d+)?|dlt)");
@@ -49,7 +47,7 @@ public final class ExplicitTopics {
   }
 
   /**
-   * The error for a connector whose settings lack {@link #KEY} although these topics are in use.
+   * Returns the error for a connector whose settings lack {@link #KEY}, although the outbox currently accepts events for the given explicit topics.
    */
   public static Hinted omitted(List<String> inUse) {
     return new Hinted(

@@ -29,8 +29,7 @@ public final class HeaderNames {
 
   /**
    * Returns the header name under which a member of the JSON column {@code headers} is sent. That
-   * is the member's own name, except that the W3C names become lowercase: HTTP accepts them in any
-   * case, but Kafka's readers look for the lowercase form.
+   * is the member's own name, except that the three W3C tracing headers become lowercase. HTTP accepts their names in upper or lower case, but tracing libraries that read Kafka headers look only for the lowercase form.
    */
   public static String outgoing(String member) {
     return switch (member.length()) {
@@ -49,20 +48,19 @@ public final class HeaderNames {
   }
 
   /**
-   * Whether the text is all ASCII. Some other Unicode letters equal an ASCII letter when case is
-   * ignored.
+   * Whether the text is all ASCII. This check is needed because {@code equalsIgnoreCase} treats a few non-ASCII letters as equal to an ASCII letter.
    */
   private static boolean isAscii(String text) {
     return text.chars().allMatch(c -> c < 0x80);
   }
 
-  /** Whether the name, in any case, is one of the three that W3C defines for tracing. */
+  /** Whether the name is {@code traceparent}, {@code tracestate} or {@code baggage}, the W3C headers for tracing. The comparison ignores case. */
   public static boolean isTracing(String member) {
     String name = outgoing(member);
     return name.equals(TRACEPARENT) || name.equals(TRACESTATE) || name.equals(BAGGAGE);
   }
 
-  /** Whether a header of that name comes from the relay, Debezium or Connect, never from a row. */
+  /** Whether the name is reserved for headers that the relay, Debezium or Connect adds. A header with such a name is never taken from an event's row. */
   public static boolean isReserved(String name) {
     return OURS.contains(name) || name.startsWith(DEBEZIUM) || name.startsWith(CONNECT);
   }

@@ -24,7 +24,7 @@ public record Hinted(String problem, String hint) implements Serializable {
     problem = problem.replaceFirst("[.\\s]+$", "");
   }
 
-  /** The fields of a {@link Failure}, or the message of any other exception. */
+  /** Returns the problem and the hint of an exception that implements {@link Failure}. For any other exception, the problem is the exception's message, and the hint is empty. */
   public static Hinted of(Throwable failure) {
     return failure instanceof Failure known
         ? known.hinted()
@@ -40,7 +40,7 @@ public record Hinted(String problem, String hint) implements Serializable {
     return parts.matches() ? new Hinted(parts.group(1), parts.group(2)) : new Hinted(message, "");
   }
 
-  /** Returns a copy with this hint, unless there already is one. */
+  /** Returns a copy with the given hint. If this object already has a hint, it is returned unchanged. */
   public Hinted orHint(String fallback) {
     return hint.isEmpty() ? new Hinted(problem, fallback) : this;
   }

@@ -12,14 +12,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Values as one line of text: URL-encoded, and separated by spaces. */
+/** Writes a list of values as one line of text, and reads them back. The values are URL-encoded and separated by spaces. */
 public final class Line {
-  private static final String NULL =
-      "~"; // no value is written like this, because URLEncoder escapes ~
+  // Stands for a null value. No other value is written like this, because URLEncoder escapes ~.
+  private static final String NULL = "~";
 
   private final Iterator<String> values;
 
-  /** Starts reading at the first value. */
+  /** Creates a reader for a line that {@link #of} has written. Each read returns the next value. */
   public Line(String text) {
     values = List.of(text.split(" ", -1)).iterator();
   }

@@ -26,8 +26,7 @@ public final class MixedReleases {
   private MixedReleases() {}
 
   /**
-   * Returns the problem if our jars in this class loader have several versions. It reads the
-   * manifests, so a jar may have any name.
+   * Returns a description of the problem if this class loader has Outbox Connect jars of several versions. The versions are read from the jars' manifests, so the file names do not matter.
    */
   public static Optional<Hinted> in(ClassLoader loader) {
     Map<String, List<String>> jars = new TreeMap<>();
@@ -43,20 +42,21 @@ public final class MixedReleases {
   private static Optional<String> ourVersion(URL manifest) {
     try {
       URLConnection connection = manifest.openConnection();
-      connection.setUseCaches(false); // the cache would keep the jar open
+      // Turn caching off, because a cached connection would keep the jar file open.
+      connection.setUseCaches(false);
       try (InputStream content = connection.getInputStream()) {
         Attributes entries = new Manifest(content).getMainAttributes();
         return Optional.ofNullable(entries.getValue(Attributes.Name.IMPLEMENTATION_VERSION))
             .filter(version -> isOurs(entries));
       }
     } catch (IOException | SecurityException unreadable) {
-      return Optional
-          .empty(); // another library's broken manifest or signature must not stop the relay
+      // Ignore this jar. Another library's broken manifest or signature must not stop the relay.
+      return Optional.empty();
     }
   }
 
   /**
-   * Whether a manifest is ours, by its title or its module name. Either sign is enough, and both
+   * Whether a manifest belongs to a jar of Outbox Connect, judging by its title or its module name. Either sign is enough, and both
    * must be checked: the titles of the tools' jars lack the usual prefix, and the jars of release
    * 0.1.0 have no module names.
    */

@@ -2,9 +2,7 @@ package org.outboxconnect.contract.internal;
 
 /**
  * Describes the values of the column {@code record_offset} in {@code inbox_parked}, the table of
- * dead letters. A recreated topic reuses offsets, but the primary key allows one row per offset.
- * Rows of the deleted topic therefore move to negative offsets, where they keep their order and
- * precede all new records. When a topic is first recreated, its rows move to {@code
+ * dead letters. If a topic is deleted and recreated, Kafka reuses its offsets, but the table's primary key allows only one row per offset. The rows from the deleted topic are therefore moved to negative offsets. There they keep their order, and precede all records of the new topic. When a topic is first recreated, its rows move to {@code
  * FIRST_GENERATION + offset}. Each further recreation uses a range that is one {@link #GENERATION}
  * higher.
  */
@@ -14,7 +12,7 @@ public final class MovedOffsets {
 
   private MovedOffsets() {}
 
-  /** The offset of the record, whether or not its row has moved. */
+  /** Returns the record's Kafka offset, given the value in {@code record_offset}. It works whether or not the row has been moved to a negative offset. */
   public static long original(long stored) {
     return stored & (GENERATION - 1);
   }

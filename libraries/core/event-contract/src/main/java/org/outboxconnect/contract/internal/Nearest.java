@@ -29,7 +29,7 @@ public final class Nearest {
         .min(Comparator.comparingInt(edits));
   }
 
-  /** Suggests the nearest known name, or lists them all. */
+  /** Returns a hint that suggests the most similar known name. If no known name is similar enough, the hint lists all of them. */
   public static String hint(String name, Collection<String> known) {
     return to(name, known)
         .map("did you mean %s?"::formatted)

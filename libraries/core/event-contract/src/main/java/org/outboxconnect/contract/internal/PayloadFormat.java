@@ -15,7 +15,7 @@ public enum PayloadFormat {
   TOMBSTONE;
 
   /**
-   * The member of the column {@code headers} that names a format other than JSON. Releases that do
+   * The name of the member of the JSON column {@code headers} that declares the payload's format. The member is absent for the format JSON. Releases that do
    * not know this member reject the event, because the prefix {@code __connect} is reserved. They
    * therefore never publish the column's encoded text as if it were the value.
    */
@@ -26,13 +26,13 @@ public enum PayloadFormat {
     return "bytes".equals(marker) ? BYTES : "tombstone".equals(marker) ? TOMBSTONE : JSON;
   }
 
-  /** The value of {@link #MARKER}. */
+  /** Returns the value that the member {@link #MARKER} has for this format. */
   public String marker() {
     return name().toLowerCase(Locale.ROOT);
   }
 
   /**
-   * The record's value.
+   * Converts the column's text to the record's value. Returns null for a tombstone.
    *
    * @throws IllegalArgumentException if the column's text does not have this format
    */
@@ -64,7 +64,7 @@ public enum PayloadFormat {
     return '"' + Base64.getEncoder().encodeToString(value) + '"';
   }
 
-  /** The size of the record's value, to within two bytes, given that of the column's text. */
+  /** Estimates the size of the record's value from the size of the column's text. The result is accurate to within two bytes. */
   public long valueBytes(long storedBytes) {
     return this == JSON ? storedBytes : storedBytes / 4 * 3;
   }

@@ -72,8 +72,7 @@ public final class Queries {
   }
 
   /**
-   * Whether PostgreSQL has ended the transaction in favour of another one: after a deadlock, or
-   * because both changed the same catalog row. The second failure has no SQLSTATE of its own, so it
+   * Whether PostgreSQL has aborted the transaction because it conflicted with another transaction. The conflict is either a deadlock, or a concurrent change of the same catalog row. The second failure has no SQLSTATE of its own, so it
    * is recognized by its message. That is safe, because PostgreSQL never translates this message.
    */
   public static boolean isCollision(SQLException failure) {

@@ -19,7 +19,7 @@ public final class TerminalText {
     return printable.toString();
   }
 
-  /** Whether the character is assigned, and cannot break, hide or reverse a line. */
+  /** Whether the character is safe to print. That requires a character that Unicode has assigned, and that cannot break a line, hide text or reverse the direction of text. */
   public static boolean prints(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL, // line ends and terminal sequences
@@ -34,7 +34,7 @@ public final class TerminalText {
     };
   }
 
-  /** The text as one word of a POSIX shell. */
+  /** Quotes the text if necessary, so that a POSIX shell reads it as one literal argument. */
   public static String shellWord(String text) {
     return text.matches("[\\w@%+:,./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }

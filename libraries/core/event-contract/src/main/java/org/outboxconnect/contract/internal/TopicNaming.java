@@ -13,19 +13,20 @@ public final class TopicNaming {
   /** The aggregate type of the event with which outboxctl tests an installation. */
   public static final String TEST_TYPE = "outboxctl-test";
 
-  private final List<String> pieces; // before, between and after the placeholders
+  // The literal parts of the pattern: the text before, between and after the placeholders.
+  private final List<String> pieces;
 
   /** Creates a pattern from any string; {@link #fault} validates it. */
   public TopicNaming(String pattern) {
     pieces = List.of(pattern.split(Pattern.quote(PLACEHOLDER), -1));
   }
 
-  /** The topic for an aggregate type, legal or not. */
+  /** Returns the topic name for an aggregate type. This method does not check that Kafka accepts the name. */
   public String topicOf(String aggregateType) {
     return String.join(aggregateType, pieces);
   }
 
-  /** The longest aggregate type that both Kafka and the table accept with this pattern. */
+  /** Returns the maximum length of an aggregate type with this pattern. The type has to fit the outbox table's limit, and the resulting topic name has to fit Kafka's limit. */
   public int maxTypeLength() {
     int placeholders = pieces.size() - 1;
     int free = Limits.TOPIC_LENGTH - topicOf("").length();
