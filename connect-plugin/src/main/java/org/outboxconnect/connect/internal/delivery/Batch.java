@@ -48,10 +48,7 @@ final class Batch extends AbstractList<SourceRecord> {
   }
 
   /**
-   * Notes that a record was refused. If the cause is an outage, that is, a problem that does not
-   * lie in the record itself, the batch ends early. If it continued, each further send could block
-   * while waiting for metadata, and its record would overtake the refused one if the outage ended
-   * meanwhile.
+   * Notes that the producer or Kafka has refused a record. The batch ends early if the cause is an outage, that is, a problem that does not lie in the record itself. If the batch continued, each further send could block while waiting for metadata. And if the outage ended during that wait, the later record would reach Kafka before the refused record.
    */
   void refused(Refusal latest) {
     refusal = latest;

@@ -28,8 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries records on a {@link ChainCopy}, a second instance of the connector's SMTs and converters.
- * Such a trial is called a probe, and runs in a thread that this class can abandon. This class
+ * Tries records on a {@link ChainCopy}, a second instance of the connector's <i>chain</i>, that is, of its SMTs and converters. Such a trial is called a probe here; it is unrelated to the CDC relay's probe rows. A probe runs on a separate thread, so that this class can abandon it if it hangs. This class
  * keeps the copy until the task stops, because closing an SMT can close resources that all its
  * instances share, including the instance that Connect uses. Only a copy that hangs is replaced.
  * Thread-safe.
@@ -72,7 +71,7 @@ final class ChainCopies implements ChainProbe {
    */
   private final Lock turn = new ReentrantLock(true);
 
-  /** The probe threads. The last one is in use, and the others have hung. */
+  /** The probe threads. The last thread is in use. Each earlier thread was replaced because its probe hung. */
   private final List<ProbeThread> threads = new ArrayList<>();
 
   private boolean isClosed;
@@ -114,7 +113,7 @@ final class ChainCopies implements ChainProbe {
     }
   }
 
-  /** The thread in use, or its replacement if it hangs. Empty if all of them hang. */
+  /** Returns a probe thread that is free, and adds a new thread if the last thread hangs. The result is empty if all threads hang and no more may be added, or if this instance is closed. */
   private synchronized Optional<ProbeThread> idleThread() {
     if (isClosed) {
       return Optional.empty();
@@ -136,7 +135,7 @@ final class ChainCopies implements ChainProbe {
    * Passes a record through a copy of the chain. If the copy cannot be created and configured, the
    * record is not blamed, because the cause may be a plugin that does not allow a second instance.
    *
-   * @param soFar receives the diagnosis that applies if the attempt is abandoned at that point
+   * @param soFar receives the diagnosis so far, after each stage of the probe. If the probe hangs, the caller uses the last diagnosis that it has received
    */
   private static void tryOn(ChainCopy copy, SourceRecord record, Consumer<Diagnosis> soFar) {
     GuardHost.setForThread(new GuardHost(true, row -> {}, ""));

@@ -26,9 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * New instances of a connector's SMTs and converters, on which a record is tried without being
- * sent. The copy is needed because Connect does not show a task the exceptions of the real
- * instances, and because a real retry can fail the task. A converter that only the worker's
- * properties name is unknown to the task, and is left out.
+ * sent. This copy is needed because Connect does not show a task the exceptions of the real instances, and because a retry on the real instances can fail the task. The copy leaves out a converter that is configured only in the worker's properties, because the task cannot see those properties.
  */
 final class ChainCopy implements AutoCloseable {
 
@@ -37,7 +35,7 @@ final class ChainCopy implements AutoCloseable {
   /** Applies one SMT or converter. It returns null for a record that it drops. */
   private interface Step extends BiFunction<SourceRecord, Headers, @Nullable SourceRecord> {}
 
-  /** Creates and configures one plugin, and adds its step. */
+  /** Creates and configures one SMT or converter, and adds a {@link Step} that applies it. */
   private interface Setup {
     void run() throws ReflectiveOperationException;
   }
@@ -69,8 +67,7 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates the plugins that are missing. After a failure, the next call begins with the plugin
-   * that has failed. That instance is dropped without being closed, because closing it could break
+   * Creates and configures the SMTs and converters that this copy does not have yet. After a failure, the next call begins with the plugin that has failed. The failed instance is dropped without being closed, because closing it could break
    * the instances that Connect is using.
    */
   void configure() throws ReflectiveOperationException {
@@ -151,8 +148,7 @@ final class ChainCopy implements AutoCloseable {
   }
 
   /**
-   * Creates an instance of a plugin. This plugin's own class loader is enough for that, because its
-   * parent finds the worker's other plugins, by class name or by alias.
+   * Creates an instance of an SMT, a predicate or a converter. The class loader of Outbox Connect is enough for that, because its parent class loader finds the worker's other plugins, by class name or by alias.
    */
   private Object create(String type) throws ReflectiveOperationException {
     Class<?> plugin = ChainCopy.class.getClassLoader().loadClass(type);

@@ -17,8 +17,7 @@ final class ChainInput {
   private volatile @Nullable Taken last;
 
   /**
-   * Copies records only if the chain has third-party SMTs, because our own SMTs leave their input
-   * unchanged.
+   * Creates an instance that copies records only if the connector has third-party SMTs. Our own SMTs leave their input unchanged, so they need no copy.
    */
   ChainInput(boolean hasForeignSmts) {
     this.hasForeignSmts = hasForeignSmts;

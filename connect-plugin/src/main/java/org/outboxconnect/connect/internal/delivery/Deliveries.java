@@ -41,7 +41,7 @@ final class Deliveries {
     }
   }
 
-  /** Notes an acknowledged event. This runs for every event, so it writes only what changes. */
+  /** Notes an acknowledged event. This method runs for every event, so it saves time by writing a field only if its value changes. */
   void eventAcknowledged(String finalTopic, int partition) {
     if (!hasEventSinceSkip) {
       passed = Passed.EVENT;
@@ -61,7 +61,7 @@ final class Deliveries {
     return highestPartitions.containsKey(topic);
   }
 
-  /** The number of partitions that the acknowledgments prove the topic to have had. */
+  /** Returns how many partitions the topic must have had, judging by the highest partition that has acknowledged an event. */
   int provenPartitions(String topic) {
     return highestPartitions.getOrDefault(topic, -1) + 1;
   }

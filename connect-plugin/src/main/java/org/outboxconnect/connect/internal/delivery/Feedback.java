@@ -40,7 +40,7 @@ public final class Feedback {
   }
 
   /**
-   * Counts a publish error.
+   * Counts a publish error, which is a failure to deliver an event. The errors are later written to the database, where operators can see them.
    *
    * @param cause a description that contains no payload or secret
    */
@@ -49,8 +49,7 @@ public final class Feedback {
   }
 
   /**
-   * Counts a refused record as a publish error. Refusals are also counted separately, because the
-   * producer's error metric may contain the same errors.
+   * Counts a refused record as a publish error. Refusals also have a counter of their own. The producer's error metric may include the same errors, and this counter shows how many of them have already been reported.
    */
   public void refusal(String cause) {
     refusals.incrementAndGet();
@@ -69,7 +68,7 @@ public final class Feedback {
     write.run();
   }
 
-  /** Writes the last reports. It waits only briefly, because Connect is stopping the task. */
+  /** Writes the remaining reports to the database when the task stops. This method waits only briefly for the write, because Connect is waiting for the task to stop. */
   void writeLast() {
     Daemons.runAndWait("outbox-reports", write, LAST_REPORT_MILLIS);
   }

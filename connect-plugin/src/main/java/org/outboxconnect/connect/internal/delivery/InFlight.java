@@ -16,7 +16,7 @@ import org.outboxconnect.connect.internal.delivery.TopicLimits.Shape;
 /**
  * The records that the {@link SendGate} (the task's send queue) has released to Connect, and that
  * have not yet been acknowledged, refused or dropped. A record is removed as soon as it has an
- * outcome. It does not wait for earlier records, because those can stay in the producer for hours.
+ * outcome. The removal does not wait for the outcomes of earlier records, because those records can stay in the producer for hours.
  * Not thread-safe.
  */
 final class InFlight {
@@ -27,10 +27,10 @@ final class InFlight {
     final Shape shape;
     final boolean isHeartbeat;
 
-    /** How many records were added to the gate before it. */
+    /** How many records were added to the gate before this record. */
     final long number;
 
-    /** The number of the poll that has released it. */
+    /** The number of the poll in which the gate has released this record. */
     long poll;
 
     long releasedNanos;
@@ -93,7 +93,7 @@ final class InFlight {
     return numbered == null ? null : numbered.getValue();
   }
 
-  /** The events that were added to the gate before this entry. */
+  /** Returns the events in flight that were added to the gate before this entry. Heartbeats are left out. */
   Collection<Entry> eventsBefore(Entry entry) {
     return events.headMap(entry.number).values();
   }

@@ -8,13 +8,13 @@ import org.outboxconnect.connect.internal.delivery.policy.History;
 /**
  * The undelivered events that a {@link ChainProbe} has passed through the SMTs as a trial. An SMT
  * that drops duplicates may have recorded such an event as seen. If an SMT later drops the event,
- * the task therefore cannot assume that it was meant to be filtered out. Thread-safe.
+ * the task therefore cannot assume that the event was meant to be filtered out. Thread-safe.
  */
 final class ProbedEvents {
 
   private final EventInspector inspector;
 
-  /** The hashes of the probed events' IDs. There is at most one for each event that was parked. */
+  /** The hashes of the probed events' IDs. The set needs no size limit, because it has at most one hash for each event that was parked. */
   private final Set<String> idHashes = ConcurrentHashMap.newKeySet();
 
   /**

@@ -9,8 +9,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
 import org.outboxconnect.relay.internal.kafka.TopicAdmin;
 
 /**
- * What {@code OutboxInterceptor} learns from a task's producer. Connect gives a task no access to
- * its producer, and the worker may give all producers one client ID. But Connect creates the task
+ * Passes to a task what {@code OutboxInterceptor} learns from that task's producer. Connect gives a task no access to its producer. The task cannot find its producer by the client ID either, because the worker may give all producers the same client ID. But Connect creates the task
  * and then its producer on the same thread. The task therefore leaves a {@link Claim} in a
  * thread-local variable, where the producer's interceptor finds it; see
  * docs/development/rationale.md#what-does-the-task-infer-about-connect.
@@ -125,9 +124,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Returns the refusal of the record that {@code commitRecord} is reporting as not sent. On its
-   * own thread, the producer calls interceptors before the callback that leads to {@code
-   * commitRecord}, so the error is already known. If {@code send} itself fails on the task's
+   * Returns a {@link Refusal}, the reason why a record was not published, for the record that {@code commitRecord} is reporting as not sent. If the send fails on the producer's own thread, the producer calls interceptors before the callback that leads to {@code commitRecord}, so the error is already known. If {@code send} itself fails on the task's
    * thread, the producer calls interceptors after the callback. The returned refusal is then
    * unexplained until {@link #failed} supplies its error.
    */
@@ -160,9 +157,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * Whether the unreported error (see {@link #fatal}) is an outage, which would affect any record
-   * of the topic. Only an error from Kafka counts. That excludes the errors that a producer reports
-   * because Connect has closed it.
+   * Whether the unreported error (see {@link #fatal}) is an outage, that is, a problem that would affect any record of the topic. Only an error from Kafka counts. The errors that a producer reports because Connect has closed it do not count.
    */
   boolean hasFailedInOutage() {
     Exception error = unreported;
@@ -180,8 +175,7 @@ public final class ProducerLink implements AutoCloseable {
   }
 
   /**
-   * The unreported error if it comes from code inside the producer, such as a partitioner. It is
-   * null for Kafka's errors, and for those of a closed producer.
+   * Returns the unreported error (see {@link #fatal}) if it comes from code that runs inside the producer, such as a partitioner. The result is null if the error comes from Kafka, or from closing the producer.
    */
   @Nullable Exception ownFailure() {
     Exception error = unreported;
@@ -212,7 +206,7 @@ public final class ProducerLink implements AutoCloseable {
     return compresses;
   }
 
-  /** The topics that the producer's login can see and create. */
+  /** Returns the admin client that describes and creates topics with the producer's credentials. */
   TopicAdmin topics() {
     return topics;
   }

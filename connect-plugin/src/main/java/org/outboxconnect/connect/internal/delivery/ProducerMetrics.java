@@ -13,8 +13,7 @@ import javax.management.ObjectName;
 interface ProducerMetrics {
 
   /**
-   * Reads a metric. It is NaN if the producer has no JMX reporter, or another client ID than
-   * expected.
+   * Reads a metric. The result is NaN if the producer has no JMX reporter, or if its client ID differs from the ID that the task expects.
    */
   double value(String name);
 
@@ -40,7 +39,7 @@ interface ProducerMetrics {
     return ofBean("kafka.producer:type=producer-metrics,client-id=", id);
   }
 
-  /** Reads the metrics of any MBean whose name ends with a value that a user has chosen. */
+  /** Reads the metrics of the MBean whose name is {@code prefix} followed by {@code id}. The ID is chosen by a user, so it is quoted if it contains special characters. */
   static ProducerMetrics ofBean(String prefix, String id) {
     String bean = prefix + (id.matches("[\\w%. \t-]*") ? id : ObjectName.quote(id));
     return name -> {

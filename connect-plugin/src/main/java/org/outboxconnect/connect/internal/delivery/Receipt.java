@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Receipt {
 
-  /** Covers no record. */
+  /** A receipt for no records, which always counts as acknowledged. */
   public static final Receipt NOTHING = new Receipt(null, 0, List.of());
 
   private final @Nullable SendGate gate;
@@ -33,7 +33,7 @@ public final class Receipt {
     return batch.isEmpty();
   }
 
-  /** Whether Kafka has the events of the batch, and all earlier ones. */
+  /** Whether Kafka has acknowledged the events of the batch and all earlier events. Heartbeats may still be in flight. */
   public boolean isAcknowledged() {
     return gate == null || gate.hasSettledEvents(end);
   }

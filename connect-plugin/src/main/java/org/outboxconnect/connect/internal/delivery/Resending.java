@@ -16,8 +16,7 @@ final class Resending {
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
   /**
-   * The pause is the message's age divided by this. It thus stays short for the five minutes that
-   * Connect waits for a lost worker by default.
+   * The pause between two attempts is the message's age divided by this number. If the connector's worker is lost, Connect by default waits five minutes before it moves the connector. With this divisor, the pause stays short during that time.
    */
   private static final int AGE_PER_PAUSE = 100;
 
@@ -37,8 +36,7 @@ final class Resending {
 
   /**
    * Returns the schedule for a {@link RestartAnswer}, with which a restarted task reports that it
-   * has started. The schedule ends after a minute. That is long enough, because a lost answer costs
-   * at most another restart.
+   * has started. The schedule ends after a minute. That is long enough, because at worst a lost answer makes the connector restart its tasks once more.
    */
   static Resending ofAnswer(Ticker ticker) {
     return new Resending(ticker, Duration.ofMinutes(1));

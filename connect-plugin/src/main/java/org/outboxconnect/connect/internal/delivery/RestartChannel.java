@@ -22,9 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries a task's request for a restart to its connector, and the answer with which the restarted
- * task reports that it has started. Only a restart gives a task a new producer, only the connector
- * can cause a restart, and the task and the connector may run on different workers. They share the
- * database, so each message is a PostgreSQL notification. The connector ignores notifications from
+ * task reports that it has started. A task needs a restart to get a new producer, and only the connector can cause a restart. The task and the connector may run on different workers, but they share the database. Each message is therefore a PostgreSQL notification. The connector ignores notifications from
  * other database roles.
  */
 public final class RestartChannel implements AutoCloseable {
@@ -71,7 +69,7 @@ public final class RestartChannel implements AutoCloseable {
     this.connections = connections;
   }
 
-  /** Listens on a thread of its own until it is closed. */
+  /** Starts a thread that listens for the tasks' requests and answers, and passes them to {@code restart}. The thread runs until this channel is closed. */
   public void listen(StandingRestart restart) {
     Runnable attempt = Daemons.repeatable(() -> listenUntilFailure(restart));
     start(
@@ -122,10 +120,10 @@ public final class RestartChannel implements AutoCloseable {
     if (answer.isPresent()) {
       restart.take(answer.get());
       Queries.run(connection, NOTIFY, channel, RECEIVED + answer.get().text());
-      if (restart
-          .isAnswered()) { // Reply to the request only when all tasks have answered. After an
-        // earlier reply, the sender would stop repeating its request, and the
-        // restart could stay unfinished if this connector died.
+      if (restart.isAnswered()) {
+        // Reply to the request only when all tasks have answered. An earlier reply would make the
+        // sender stop repeating its request. If this connector then died, the restart could stay
+        // unfinished.
         Queries.run(connection, NOTIFY, channel, RECEIVED + answer.get().requestMillis());
       }
     } else if (restart.take(request)) {
@@ -134,7 +132,7 @@ public final class RestartChannel implements AutoCloseable {
   }
 
   /**
-   * Whether the sending process has the connector's own role. The check is needed because any role
+   * Whether the PostgreSQL backend that has sent a notification is logged in with the same database role as the connector. The check is needed because any role
    * can send a notification.
    */
   private static boolean isOwnRole(Connection connection, int pid) throws SQLException {
@@ -142,8 +140,7 @@ public final class RestartChannel implements AutoCloseable {
   }
 
   /**
-   * Sends a request in the background, and repeats it until it is answered or the task sends
-   * another.
+   * Sends a request in the background, and repeats it until the connector replies or the task sends another request.
    */
   void send(RestartRequest request) {
     long number = requests.incrementAndGet();

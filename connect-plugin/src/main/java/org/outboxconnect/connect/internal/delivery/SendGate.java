@@ -22,10 +22,9 @@ import org.outboxconnect.relay.internal.engine.Ticker;
 /**
  * A queue between the records that a task has read and those that it returns from {@code poll}.
  *
- * <p>The producer goes on sending after a refusal, and does not say which record was refused. A
+ * <p>When Kafka refuses a record, the producer goes on sending later records, and the task is not told which record was refused. A
  * record that its topic might refuse is therefore sent alone: no later record follows until its own
- * outcome is known. Such a record also waits for the outcomes of all earlier records, except for
- * stalled records that are unrelated to it; see {@link Neighbours}. A topic can also have a
+ * outcome is known. Such a record also waits for the outcomes of all earlier records, except for records of other topics and aggregates that have been stalled for a second; see {@link Neighbours}. A topic can also have a
  * <i>window</i>, which limits its unacknowledged bytes, and thereby the size of the producer's
  * batches. Records never change places, because Connect commits offsets in the order of sending.
  *
@@ -60,7 +59,7 @@ public final class SendGate {
   private boolean transactional;
 
   /**
-   * @param windows the most bytes in flight, by topic
+   * @param windows the maximum number of bytes in flight for each topic that has a window
    * @param quarantineTopics the topics to which invalid events are diverted. If such a topic
    *     accepts a record, that does not show which sizes the event's own topic accepts.
    * @param enabled if false, the gate releases all records at once, without sending any alone or
@@ -90,8 +89,7 @@ public final class SendGate {
   }
 
   /**
-   * Makes the gate send further records alone: those that match {@code suspects}, and the next
-   * records of the topics that have refused a record.
+   * Makes the gate send two more kinds of record alone: the records that match {@code suspects}, and the next records of each topic in {@code refusingTopics}. Those are the topics that have recently refused a record.
    */
   synchronized void isolate(Predicate<SourceRecord> suspects, List<String> refusingTopics) {
     isSuspect = suspects;
@@ -148,8 +146,7 @@ public final class SendGate {
   }
 
   /**
-   * Whether the gate learns each record's outcome promptly. If false, records are settled only once
-   * per transaction interval.
+   * Whether the gate learns each record's outcome promptly. It is false with {@code transaction.boundary=interval}, because Connect then reports the outcomes only once per interval.
    */
   public boolean tracksOutcomes() {
     return enabled;
@@ -177,22 +174,19 @@ public final class SendGate {
   }
 
   /**
-   * Waits until the task can go on.
+   * Waits up to the given time until the gate is open, so that the task can go on sending.
    *
-   * @return whether no record is in flight alone, and the first waiting one, if any, can be
-   *     released
+   * @return whether the gate is open: no record that was sent alone is still in flight, and the first waiting record, if there is one, can be released
    */
   public synchronized boolean awaitOpen(long maxMillis) throws InterruptedException {
     return await(() -> alone == null && (waiting.isEmpty() || mayReleaseFirst()), maxMillis);
   }
 
   /**
-   * Takes the records that can be sent now from the head of the queue. A record that is sent alone
-   * is the only one of its poll.
+   * Takes the records that can be sent now from the head of the queue. A record that has to be sent alone is never returned together with other records.
    */
   synchronized List<SourceRecord> release() {
-    // Limit the size of a poll if it becomes a Kafka transaction. The first poll is always limited,
-    // because only its end shows whether the worker uses transactions.
+    // Limit the size of a poll if its records are sent in one Kafka transaction, so that the transaction does not time out. The first poll is always limited, because the gate learns only after that poll whether the worker uses transactions.
     boolean isLimited = enabled && (transactional || polls == 1);
     long maxBytes = isLimited ? budget.bytes(ticker.nanos()) : Long.MAX_VALUE;
     long bytes = 0;
@@ -236,8 +230,7 @@ public final class SendGate {
   }
 
   /**
-   * Whether a record has to be sent alone, because it may fail. A heartbeat is never doubtful,
-   * because nothing depends on its order.
+   * Whether a record has to be sent alone, because it may fail. A heartbeat is never sent alone, because nothing depends on its order.
    */
   private boolean isDoubtful(Entry entry) {
     return enabled
@@ -245,7 +238,7 @@ public final class SendGate {
         && (limits.isDoubtful(entry.shape) || isSuspect.test(entry.record));
   }
 
-  /** Returns the last released records, which Connect has not taken, to the head of the queue. */
+  /** Puts the last {@code count} released records back at the head of the queue. Call it for the records that Connect has not taken because their batch has ended early. */
   synchronized void takeBack(int count) {
     for (int left = count; left > 0; left--) {
       Entry entry = requireNonNull(inFlight.newest());
@@ -263,7 +256,7 @@ public final class SendGate {
   }
 
   /**
-   * Ends a record's time in flight.
+   * Notes that a record's outcome is known, so that the record is not in flight any more.
    *
    * @param metadata null if Kafka refused the record, or an SMT dropped it
    */
@@ -300,17 +293,17 @@ public final class SendGate {
     transactionEnded = true;
   }
 
-  /** The record that is in flight alone. */
+  /** Returns the record that was sent alone and is still in flight, or null if there is none. */
   synchronized @Nullable SourceRecord alone() {
     return alone == null ? null : alone.record;
   }
 
-  /** The record that is in flight alone, if a refusal by this topic can only be about it. */
+  /** Identifies the record that a topic has refused. Returns the record that was sent alone, if no other record in flight can be the refused record. Returns null in all other cases. */
   synchronized @Nullable SourceRecord aloneIn(String refusingTopic) {
     if (alone == null || refusingTopic.equals(neighbours.heartbeatTopic())) {
       return null;
     }
-    // The only event in flight is the refused one even if an SMT has changed its topic.
+    // If only one event is in flight, it must be the refused event, even if an SMT has changed its topic. If several are in flight, the topic names have to match.
     boolean isRefused =
         inFlight.eventsBefore(alone).isEmpty()
             || refusingTopic.equals(inspector.topic(alone.record));
@@ -318,7 +311,7 @@ public final class SendGate {
   }
 
   /**
-   * Whether the record is in flight, and no related earlier event is. {@link Neighbours} decides
+   * Whether the record is in flight, and all related earlier events are settled. {@link Neighbours} decides
    * which events are related.
    */
   synchronized boolean isFirstAmongRelated(SourceRecord record) {
@@ -334,7 +327,7 @@ public final class SendGate {
     return await(() -> alone == null, maxMillis);
   }
 
-  /** The first of the records in flight, unless the gate is disabled. */
+  /** Returns the oldest record in flight. The result is null if no record is in flight, or if the gate does not track outcomes (see {@link #tracksOutcomes}). */
   synchronized @Nullable SourceRecord oldest() {
     Entry oldest = inFlight.oldest();
     return oldest == null || !enabled ? null : oldest.record;

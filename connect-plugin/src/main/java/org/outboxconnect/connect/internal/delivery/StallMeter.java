@@ -19,21 +19,20 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 
 /**
  * Measures for how long the oldest record has been in the producer, and asks Kafka about the state
- * of the topics to explain a long wait, which is called a <i>stall</i>. It counts a long wait as a
- * publish error, but leaves it to its caller to decide what to do. Neither the pause that a quota
+ * of the topics to explain a long wait, which is called a <i>stall</i>. This class reports a stall to operators as a publish error, but its caller decides what to do about the stall. Neither the pause that a quota
  * imposes nor the time that a record spends in the SMTs and converters is a stall. Only one thread
  * at a time may use it.
  */
-@SuppressWarnings(
-    "ReferenceEquality") // Records are compared by identity, because a record that is sent again
-// equals its earlier attempt, but begins a new wait.
+// Records are compared by identity. A retried record equals its earlier attempt, so equals() would
+// hide that a new wait has begun.
+@SuppressWarnings("ReferenceEquality")
 final class StallMeter {
 
   private static final int SLOW_SECONDS = 5;
   private static final int FIRST_ERROR_SECONDS = 20;
   private static final int SECONDS_PER_ERROR = 60;
 
-  /** The time since something began, and whether it is long enough for another publish error. */
+  /** A timer that starts when it is created. It can report the elapsed time as a publish error, first after 20 seconds and then once a minute. */
   private final class Wait {
     final long beganNanos = ticker.nanos();
     long nextErrorSeconds = FIRST_ERROR_SECONDS;
@@ -85,7 +84,7 @@ final class StallMeter {
     this.probing = new Wait();
   }
 
-  /** Takes the next of the measurements, which are about a second apart. */
+  /** Checks whether a record is stalled, and returns what it has observed. Call this method about once a second. */
   Observation measure() {
     SourceRecord oldestBefore = oldest;
     SourceRecord unfinishedBefore = unfinished;
@@ -119,8 +118,7 @@ final class StallMeter {
     inProducer = new Wait();
     steady = new Wait();
     isSlow = false;
-    // Forget a finished test request to Kafka, because its answer would be outdated at the
-    // next stall.
+    // The field probe holds the last test request to Kafka (see askKafka). Forget that request if it has finished, because its answer would be outdated at the next stall.
     probe = probe == null || probe.isDone() ? null : probe;
     splitsBefore = worker.metrics.batchSplits();
     return Double.isNaN(splitsBefore)
@@ -179,7 +177,7 @@ final class StallMeter {
       }
       answers = topics.describe(names);
     }
-    // Restart the timer that measures how long Kafka's answers have stayed the same. Only faulty
+    // The timer "steady" measures how long Kafka's answers have stayed the same. Restart it if Kafka has not answered, or if the answers have changed. Only faulty
     // topics are compared, because the set of healthy topics in flight changes all the time.
     if (!hasAnswered || !faultsIn(answers).equals(faultsIn(before))) {
       steady = new Wait();
@@ -230,7 +228,7 @@ final class StallMeter {
     return isMissing ? blockedIn : null;
   }
 
-  /** Whether a record has waited for several seconds, but no error is counted yet. Thread-safe. */
+  /** Whether a record has waited for several seconds, but not yet long enough to be reported as a publish error. Thread-safe. */
   boolean isSlow() {
     return isSlow;
   }

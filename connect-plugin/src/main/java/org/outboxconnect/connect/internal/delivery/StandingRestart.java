@@ -17,20 +17,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a connector restarts its tasks, and repeats a restart until every task has answered.
- * Connect never retries a task that it could not create, for example because an SMT failed in
+ * The repetition is needed because Connect never retries a task that it could not create, for example because an SMT failed in
  * {@code configure}. This class has no I/O and no thread of its own. Thread-safe.
  *
  * <p>A task answers, with a {@link RestartAnswer}, as soon as Connect starts it. A task that fails
  * afterwards has therefore answered too. A task of release 0.7.0 never answers, even if it is
  * running. So a silent task, which is a task that has not answered, is restarted only while the
- * database shows it as absent (see {@link Presence}). Connect stops a paused connector, which ends
- * the repetition.
+ * database shows it as absent (see {@link Presence}). If the connector is paused, Connect stops its {@code Connector} object, and that ends the repetition.
  */
 public final class StandingRestart {
 
   /**
-   * The task setting that identifies a restart. Connect restarts a task, also a failed one, when
-   * its configuration changes.
+   * The task setting that identifies a restart. A new value causes the restart, because Connect restarts a task whose configuration changes, even if that task has failed.
    */
   static final String ID_KEY = "task.restart.id";
 
@@ -44,20 +42,20 @@ public final class StandingRestart {
 
   private static final long MAX_PAUSE_MILLIS = 60_000;
 
-  /** Between those limits, the pause is the restart's age divided by this. */
+  /** The pause between repetitions is the restart's age divided by this number. The pause stays between the minimum and the maximum above. */
   private static final int AGE_PER_PAUSE = 10;
 
   /**
    * How long the database must show the silent tasks as present before that counts as their answer.
-   * It is longer than the database keeps the session of a task whose worker has died.
+   * If a task's worker dies, the database keeps the task's session for a while, so the task still appears to be present. This constant is longer than the database keeps such a session.
    */
   private static final long PRESENCE_AS_ANSWER_MILLIS = 120_000;
 
   private static final int REMEMBERED_REQUESTS = 256;
 
-  /** What the database shows of the connector's tasks. */
+  /** Asks the database which of the connector's tasks are present. A task is present if it is using a slot or owns a bucket, and absent if it does neither. */
   public interface Presence {
-    /** Whether any of these tasks holds no slot or bucket. Empty if the database does not say. */
+    /** Whether any of these tasks is absent. The result is empty if the database cannot tell. */
     Optional<Boolean> isAnyAbsent(Set<Integer> tasks);
   }
 
@@ -104,7 +102,7 @@ public final class StandingRestart {
   /**
    * Creates the instance, without restarting anything yet.
    *
-   * @param reconfigure makes Connect ask for the tasks' settings
+   * @param reconfigure makes Connect ask the connector for the tasks' settings again. Connect restarts the tasks if those settings have changed
    */
   public StandingRestart(String connector, Ticker ticker, Runnable reconfigure, Presence presence) {
     this.connector = connector;
@@ -123,9 +121,9 @@ public final class StandingRestart {
   }
 
   /**
-   * Restarts the tasks, unless the request is a repetition.
+   * Restarts the tasks at a task's request, unless the same request has been received before.
    *
-   * @return whether its sender can stop repeating it
+   * @return whether the sender can stop repeating the request
    */
   synchronized boolean take(RestartRequest request) {
     if (!taken.contains(request)) {
@@ -187,7 +185,7 @@ public final class StandingRestart {
     }
   }
 
-  /** Whether no task has to answer any more. */
+  /** Whether the connector has stopped waiting for answers to the last restart. */
   synchronized boolean isAnswered() {
     return unanswered == null;
   }
@@ -202,7 +200,7 @@ public final class StandingRestart {
     }
   }
 
-  /** Repeats an unanswered restart after its pause. Call it only while answers can arrive. */
+  /** Repeats an unanswered restart if its pause has elapsed. Call this method only while the connector is able to receive the tasks' answers. */
   synchronized void repeatIfDue() {
     Unanswered restart = unanswered;
     if (restart == null || now() < restart.dueMillis) {

@@ -42,7 +42,7 @@ public final class StoreRestarts implements AutoCloseable {
     this.store = store;
   }
 
-  /** Polls on a thread of its own until it is closed, and then closes the store. */
+  /** Starts a thread that polls the store for the tasks' requests and answers, and passes them to {@code restart}. When this instance is closed, the thread closes the store and ends. */
   public void listen(StandingRestart restart) {
     start(
         () -> {
@@ -156,7 +156,7 @@ public final class StoreRestarts implements AutoCloseable {
 
   /**
    * Repeats an attempt in the background. The task may already have stopped and closed its store,
-   * in which case nothing else would close what an attempt opens. Each attempt therefore closes the
+   * in which case nothing else would close the connection that an attempt opens. Each attempt therefore closes the
    * store again.
    */
   private void resend(Resending resending, Attempt attempt) {

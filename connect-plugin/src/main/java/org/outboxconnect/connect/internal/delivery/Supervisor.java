@@ -86,8 +86,7 @@ final class Supervisor {
   }
 
   /**
-   * If the policy's verdict calls for a restart, reports its explanation, and asks the connector
-   * for a new task with the verdict's history.
+   * Requests a restart if the {@link Verdict}, which is the policy's decision, calls for one. This method reports the verdict's explanation to operators, and the request passes the verdict's history to the new task.
    */
   void restartIfDue(Verdict verdict) {
     Verdict.Restart restart = verdict.restart();

@@ -5,8 +5,7 @@ import java.util.function.Supplier;
 import org.outboxconnect.relay.internal.engine.Ticker;
 
 /**
- * All that a {@link Delivery} needs from outside. {@link WorkerSetup} supplies these from a real
- * worker, and the simulation in the tests supplies substitutes.
+ * The dependencies through which a {@link Delivery} reaches the Connect worker, Kafka, the database and the clock. {@link WorkerSetup} supplies the real implementations, and the simulation in the tests supplies substitutes.
  *
  * @param describer asks Kafka about the state of topics; it returns no answers if the producer has
  *     no {@code OutboxInterceptor}

@@ -63,9 +63,7 @@ record TaskEnd(
   }
 
   /**
-   * Whether the task has failed to commit a Kafka transaction. Records that are still in flight
-   * show that, because an exactly-once worker commits what it has sent before it stops a healthy
-   * task.
+   * Whether the task has failed to commit a Kafka transaction. An exactly-once worker commits all sent records before it stops a healthy task. So if records are still in flight when the task stops, the commit has failed.
    */
   private boolean hasFailedToCommit() {
     ConnectWorker worker = outside.worker();
@@ -97,9 +95,7 @@ record TaskEnd(
     // the topic.
     boolean isInChain = outside.worker().hasFatalChainError() || outside.worker().isSkipping();
     if (diagnosis.equals(Diagnosis.UNKNOWN) && !isInChain) {
-      // Decide whether the restarted task can tell which events go to this topic. It can if there
-      // are no SMTs that could change the topic. It can also under CDC (a source that does not
-      // resend), because a CDC task that parks events fails if an SMT chooses another topic.
+      // Decide whether the restarted task can tell which events go to this topic. A task can tell if there are no SMTs that could change the topic. A CDC task, for which resends() is false, can tell even with SMTs: when it is configured to park events, it fails if an SMT chooses another topic.
       boolean isRecognizable = !source.resends() || connector.transforms().isEmpty();
       Optional<Observation> ofTopic = ofTopic(inspector.topic(record), isRecognizable);
       if (ofTopic.isPresent()) {
@@ -126,7 +122,7 @@ record TaskEnd(
   }
 
   /**
-   * The publish error of a task that has failed and does not ask to be restarted.
+   * Returns the error message to report for a task that is stopping without having requested a restart. The result is empty if there is no sign of a failure or of a slow record.
    *
    * @param isSlow whether a record has waited for several seconds
    */

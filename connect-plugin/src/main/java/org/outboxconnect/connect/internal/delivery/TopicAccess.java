@@ -8,14 +8,14 @@ import org.outboxconnect.relay.internal.kafka.TopicFacts.Access;
 /**
  * What a task concludes about writing to a topic, and to each of its partitions.
  *
- * @param partitions the topic's number of partitions; 1 if the task cannot tell them apart
+ * @param partitions the topic's number of partitions, or 1 if the task has to treat all partitions alike
  * @param unavailable the partitions that accept no record
  */
 public record TopicAccess(Access access, int partitions, Set<Integer> unavailable) {
 
   static final TopicAccess UNKNOWN = of(Access.UNKNOWN);
 
-  /** The same access to every partition. */
+  /** Creates an instance in which the given access applies to every partition of the topic. */
   static TopicAccess of(Access access) {
     return new TopicAccess(access, 1, access == Access.UNAVAILABLE ? Set.of(0) : Set.of());
   }

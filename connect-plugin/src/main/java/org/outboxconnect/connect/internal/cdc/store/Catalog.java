@@ -5,12 +5,11 @@ import java.util.List;
 import java.util.Map;
 import org.outboxconnect.connect.internal.cdc.change.Column;
 
-/** What the database knows about the tables and messages that a stream carries. */
+/** Answers the CDC relay's questions about the tables and the logical decoding messages that arrive through the slot. */
 public interface Catalog {
 
   /**
-   * The installations, which are the quoted schemas in which the migrations ran, as {@link
-   * #findInstallations} last saw them.
+   * Returns the quoted names of the installations that {@link #findInstallations} last found. An installation is a schema in which the outbox migrations ran.
    */
   List<String> installations();
 
@@ -23,12 +22,11 @@ public interface Catalog {
   /** The columns of an outbox, by name. */
   Map<String, Column> columns(String schema, String table) throws SQLException;
 
-  /** Whether the rows of a table that no registry lists can be events. */
+  /** Whether a table that is not listed in {@code outbox_registry} may nevertheless be an outbox, so that its rows are events. */
   boolean mayBeOutbox(String schema, String table, List<String> columns) throws SQLException;
 
   /**
-   * Whether a table that no registry lists is a backup or an archive, which is in the publication
-   * only because that publication includes all tables.
+   * Whether a table that is not listed in {@code outbox_registry} is merely a copy of an outbox, such as a backup or an archive. Such a copy is in the publication only because the publication includes all tables of the database or of a schema.
    *
    * @param transactionId the transaction that has inserted into the table
    */
@@ -37,7 +35,7 @@ public interface Catalog {
 
   /**
    * The latest commit time up to which logical decoding messages with this prefix are meant for
-   * this slot. Every slot receives every message, so the relay has to filter them.
+   * this slot. Every slot receives every message, so the relay uses this time to filter out the messages that are not meant for it.
    */
   double messagesUntilMicros(String prefix) throws SQLException;
 }

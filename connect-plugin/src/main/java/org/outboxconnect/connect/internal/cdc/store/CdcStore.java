@@ -5,35 +5,29 @@ import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
 /**
- * The CDC relay's access to the database, through one connection to one server. Each {@code
- * Session} of the relay, which lasts from connecting until a failure, has its own instance. It
- * never reconnects, so all that it says is about the same WAL history, and after a failure it is of
- * no further use. Threads may share it.
+ * The CDC relay's access to the database, through one connection to one server. Each session of the relay (the class {@code Session}) has its own instance. A session lasts from connecting until a failure. An instance never reconnects, so its results cannot mix the states before and after a restore or a failover. After a failure, the instance is of no further use. Threads may share an instance.
  */
 public interface CdcStore extends AutoCloseable {
 
-  /** A round of calls to this store. The rounds are repeated, so one of them can be skipped. */
+  /** Database work that the relay repeats regularly, so that a single run can safely be skipped. */
   interface PeriodicWork {
     void run() throws SQLException;
   }
 
   /**
-   * Runs work whose calls wait at most 100 ms for a lock, because the queries that new events wait
-   * for use the same connection.
+   * Runs the work, and lets each of its statements wait at most 100 ms for a lock. A longer wait would delay new events, because the relay has to run queries on the same connection before it sends them.
    *
-   * @return false if a lock has ended the work early. The store is still usable then
+   * @return false if the work has ended early because it could not get a lock. This instance is still usable in that case
    */
   boolean runUnlessLocked(PeriodicWork work) throws SQLException;
 
   /**
-   * Checks server, slot and publication, and registers the relay. It throws if a check finds a
-   * problem.
+   * Checks the server, the slot and the publication, and registers the relay in {@code outbox_registry}. Throws if a check finds a problem.
    */
   Findings register() throws SQLException;
 
   /**
-   * Writes a heartbeat row, which returns through the slot. It also records how far Kafka has
-   * acknowledged the stream. That progress is recorded as a commit time, and writers store safety
+   * Writes a heartbeat row, which the relay later reads from the slot. This method also records how far Kafka has acknowledged the stream. That progress is recorded as a commit time, and writers store safety
    * copies while this time lies too far in the past.
    *
    * @param acknowledgedMicros the commit time of the newest heartbeat up to which Kafka has
@@ -53,8 +47,7 @@ public interface CdcStore extends AutoCloseable {
   }
 
   /**
-   * Restores one batch of the safety copies whose events the slot has lost, and deletes one batch
-   * of those that are not needed any more. Returns what remains to be done.
+   * Restores one batch of the safety copies whose events the slot has lost, and deletes one batch of the safety copies that are not needed any more. Returns what remains to be done.
    */
   CopiesLeft settleCopies(Findings findings) throws SQLException;
 
@@ -72,7 +65,7 @@ public interface CdcStore extends AutoCloseable {
    */
   HeldStore takeHeld(String installation, String session) throws SQLException;
 
-  /** Makes a session the only reader of spilled changes. Empty if the schema is older than V19. */
+  /** Makes a session the only reader of the spilled changes, and returns access to those changes. The result is empty if the outbox schema does not have migration V19 yet. */
   Optional<SpillStore> takeSpilled(Findings findings, String session, Position stored)
       throws SQLException;
 
@@ -80,8 +73,7 @@ public interface CdcStore extends AutoCloseable {
   ChangeStream stream(Position.Origin origin) throws SQLException;
 
   /**
-   * From now on, runs an action when the server shuts down or has given up the stream, even if the
-   * task is not polled.
+   * Registers an action that runs when the database server shuts down, or when that server has ended the replication stream. The action runs even if Connect is not polling the task.
    */
   void onShutdown(Runnable action);
 

@@ -8,8 +8,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parked and held events that one installation (a schema in which the outbox migrations ran)
- * has for the slot. Each event has a sequence number, and the events of an aggregate are sent in
+ * Gives access to the slot's parked and held events in the table {@code outbox_held} of one installation. An installation is a schema in which the outbox migrations ran. Each event has a sequence number, and the events of an aggregate are sent in
  * that order. An aggregate is identified by a hash of its type and ID.
  */
 public interface HeldStore {
@@ -33,16 +32,16 @@ public interface HeldStore {
   /**
    * Why an event is held.
    *
-   * @param rule what a parked event has violated, or why a queued one waits
+   * @param rule the rule that a parked event has violated, or the reason why an event in the state {@link HeldState#QUEUED} waits
    */
   record HoldReason(HeldState state, @Nullable String rule) {}
 
   /**
    * An event to store.
    *
-   * @param table schema.table; null if the event names none
-   * @param lsn 0 for a fallback row
-   * @param commitMicros 0 if it is unknown
+   * @param table the event's outbox as {@code schema.table}, or null if the event does not name a table
+   * @param lsn the LSN of the event, or 0 for a fallback row
+   * @param commitMicros the commit time of the event's transaction, or 0 if that time is unknown
    */
   record NewRow(
       String id,
@@ -57,8 +56,7 @@ public interface HeldStore {
   /**
    * A stored event.
    *
-   * @param columns null if the event is parked, or if its aggregate has an event on an earlier page
-   *     of {@link HeldStore#page}
+   * @param columns the event's content, or null if the event must not be sent yet. That is the case if the event is parked, or if its aggregate has an event on an earlier page of {@link HeldStore#page}
    */
   record Row(
       long sequence,
@@ -77,7 +75,7 @@ public interface HeldStore {
    * The state of the held events after the operators' last change.
    *
    * @param count a number that rises whenever an operator retries or discards an event
-   * @param parkedTopics the topics that have refused two events in a short time
+   * @param parkedTopics the topics whose events all wait for an operator, because each of these topics has refused two events in a short time
    */
   record OperatorChanges(long count, List<String> missingTopics, List<String> parkedTopics) {}
 
@@ -89,8 +87,7 @@ public interface HeldStore {
   record Failed(long sequence, long aggregate, String reason, int attempts) {}
 
   /**
-   * Whether the schema supports {@link #failed} and {@link #parked}. Without them, only an operator
-   * retries an event.
+   * Whether the relay can retry parked events automatically. That needs an outbox schema that supports {@link #failed} and {@link #parked}. With an older schema, only an operator can retry an event.
    */
   boolean canRetry();
 
@@ -120,8 +117,7 @@ public interface HeldStore {
   record Discard(long lsn, UUID id, @Nullable String fallbackOf) {
 
     /**
-     * Whether this discard applies to a change that has the same event ID, and the given LSN and
-     * table. The table is null for a logical decoding message.
+     * Whether a change from the slot is the original event that this discard identifies. The caller passes the LSN and the table of a change that has the same event ID. The table is null for a logical decoding message.
      */
     public boolean covers(long changeLsn, @Nullable String table) {
       return fallbackOf == null ? changeLsn == lsn : fallbackOf.equals(table) && changeLsn < lsn;
@@ -129,7 +125,7 @@ public interface HeldStore {
   }
 
   /**
-   * Returns the discards of the events with these IDs. The result is empty if the outbox schema is
+   * Returns a {@link Discard} for each event with one of these IDs that an operator has discarded or corrected. The result is empty if the outbox schema is
    * too old to record discards.
    */
   List<Discard> discards(List<UUID> ids) throws SQLException;
@@ -151,9 +147,7 @@ public interface HeldStore {
 
   /**
    * Appends events in one durable transaction, and returns the sequence number of the first. An
-   * event that is already stored moves to the end instead. There are two exceptions, in which that
-   * event keeps its sequence number: if the event is a fallback row, or if a fallback row of its
-   * aggregate was stored behind it before the relay last reconnected. A discarded event is not
+   * event that is already stored moves to the end instead. Such an event keeps its sequence number in two cases. The first is that the event is a fallback row. The second is that a fallback row of the same aggregate was stored after the event, and the relay has reconnected since. A discarded event is not
    * stored again.
    */
   long append(List<NewRow> rows) throws SQLException;
@@ -163,7 +157,7 @@ public interface HeldStore {
    */
   long lastSequence() throws SQLException;
 
-  /** The next rows after a sequence number. */
+  /** Returns the next page of stored events, which begins after the given sequence number. */
   List<Row> page(long afterSequence) throws SQLException;
 
   void update(List<Update> updates) throws SQLException;
@@ -174,6 +168,6 @@ public interface HeldStore {
    */
   void parkRefused(long sequence, String topic, String cause) throws SQLException;
 
-  /** Deletes acknowledged events, and marks their retained rows as published. */
+  /** Deletes the held events that Kafka has acknowledged. If such an event has a {@code RETAINED} row in its outbox, this method marks that row as published. */
   void delete(List<Long> sequences) throws SQLException;
 }

@@ -1,7 +1,7 @@
 package org.outboxconnect.connect.internal.cdc.store;
 
 /**
- * The state of the server at one moment: the end of the WAL, the server's clock, and a hash of the
+ * The state of the PostgreSQL server at one moment: the end of the WAL, the server's clock, and a hash of the
  * publication's table names.
  */
 public record Moment(long lsn, long micros, long publishedTables) {

@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import org.outboxconnect.connect.internal.cdc.change.Position;
 
-/** The replication slot, its standbys, and what the database records about it. */
+/** The CDC relay's database operations that concern the replication slot and the standbys that could take the slot over. */
 public interface SlotStore {
 
   /**
@@ -14,26 +14,22 @@ public interface SlotStore {
   long idlePosition() throws SQLException;
 
   /**
-   * Whether the slot has the transaction of a position, by its ID and commit time. That transaction
-   * either ends at the position's commit LSN, or is the next one after it.
+   * Whether the slot contains the transaction of a position. The transaction is recognized by its ID and commit time. It either ends at the position's commit LSN, or is the first transaction to commit after that LSN.
    */
   boolean contains(Position position) throws SQLException;
 
   /**
    * Whether a position belongs to a former slot, and precedes that slot's retirement. To retire a
-   * slot is to drop it after its undelivered events have been moved to tables. If this returns
-   * true, the database has the position's commit, even if the database has since moved to a server
-   * with another WAL.
+   * slot is to drop it after its undelivered events have been moved to tables. A result of true means that the position's transaction has not been undone, even if the database has since moved to a server with another WAL.
    */
   boolean precedesRetirement(Position position) throws SQLException;
 
   /**
-   * Records in the database that the relay is confirming an LSN. It must precede every
-   * confirmation, or the slot looks as if something else had moved it.
+   * Records in the database that the relay is confirming an LSN. Call this method before every confirmation. Without the record, it would look as if another program had advanced the slot.
    */
   void recordConfirmation(long lsn) throws SQLException;
 
-  /** Confirms an LSN while the slot is idle. */
+  /** Advances the slot to an LSN. The slot must not be in use. */
   void advanceTo(long lsn) throws SQLException;
 
   void recordUndecodable() throws SQLException;
@@ -43,7 +39,7 @@ public interface SlotStore {
   /** Returns the end of the WAL. No change has been written at or after this LSN. */
   long endOfWal() throws SQLException;
 
-  /** Returns the LSN up to which the WAL is flushed. All that has been committed is before it. */
+  /** Returns the LSN up to which the WAL is flushed. Every committed transaction lies before this LSN. */
   long flushedLsn() throws SQLException;
 
   /**
@@ -52,6 +48,6 @@ public interface SlotStore {
    */
   Optional<String> standbyBehind(String installation, long lsn) throws SQLException;
 
-  /** Waits a few seconds, and returns whether the standbys have all that is committed. */
+  /** Waits up to a few seconds for the standbys to receive all committed transactions, and returns whether they have received them. */
   boolean awaitStandbys(String installation) throws SQLException, InterruptedException;
 }

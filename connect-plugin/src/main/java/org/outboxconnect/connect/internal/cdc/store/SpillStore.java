@@ -10,11 +10,10 @@ import org.outboxconnect.connect.internal.cdc.change.Position;
 public interface SpillStore {
 
   /**
-   * What a {@code Session} of the relay, which is one connection to the slot, finds when it begins.
+   * The state of the spilled changes at the start of a session. A session (the class {@code Session}) is one connection of the relay to the slot.
    *
-   * @param isOffsetStale whether spilled changes were waiting when a session began with the offset
-   *     that is still stored, so that this offset may not cover them
-   * @param inheritedUntil the changes up to this number were spilled on another PostgreSQL cluster,
+   * @param isOffsetStale true if the offset that Connect has stored does not prove that the spilled changes were sent. That is the case if spilled changes were waiting when this session, or an earlier session, began with that same offset
+   * @param inheritedUntil the changes up to this sequence number were spilled on another PostgreSQL cluster,
    *     before the database moved to this cluster
    * @param lastSpilled the end of the last spilled transaction
    */
@@ -22,7 +21,7 @@ public interface SpillStore {
       String installation, boolean isOffsetStale, long inheritedUntil, Position lastSpilled) {}
 
   /**
-   * A spilled message of pgoutput.
+   * One spilled change, in the binary format of PostgreSQL's output plugin pgoutput.
    *
    * @param relation pgoutput's message that describes the row's table; null for a logical decoding
    *     message
@@ -47,10 +46,10 @@ public interface SpillStore {
 
   State state();
 
-  /** The number of the first change of a position's transaction, if that is spilled. */
+  /** Returns the sequence number of the first change of a position's transaction. The result is empty if that transaction is not among the spilled changes. */
   OptionalLong sequenceOf(Position position) throws SQLException;
 
-  /** The next changes after a number. It throws if a spill has run since the session began. */
+  /** Returns the next changes after a sequence number. Throws if {@code outboxctl spill} has run since the session began. */
   List<Row> page(long afterSequence) throws SQLException;
 
   Deleted delete(long afterSequence, long untilSequence) throws SQLException;

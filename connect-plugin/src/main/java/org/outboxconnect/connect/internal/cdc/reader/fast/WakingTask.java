@@ -30,8 +30,8 @@ public final class WakingTask extends PostgresConnectorTask {
    * Creates the task.
    *
    * @param maxRecords the most records in a batch
-   * @param maxSize the size at which a batch is full, in characters and bytes
-   * @param idleMillis the longest that a poll, or stopping, waits when there are no events
+   * @param maxSize the size at which a batch is full. Strings are measured in characters, and binary values in bytes
+   * @param idleMillis the longest time that a poll waits when there are no events. A request to stop the task can wait this long too
    */
   public WakingTask(int maxRecords, long maxSize, int idleMillis) {
     this.handOver = new HandOver(maxRecords, maxSize);
@@ -39,9 +39,7 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Registers the {@link HandOver} as Debezium's queue. It registers the queue here instead of in a
-   * file in {@code META-INF/services}, because every Debezium connector in the plugin folder would
-   * load such a file.
+   * Registers the {@link HandOver} as the queue between Debezium's streaming thread and the task. The alternative would be to register the queue with a file in {@code META-INF/services}, but every Debezium connector in the plugin folder would load such a file.
    */
   @Override
   protected void registerServiceProviders(ServiceRegistry registry) {
@@ -84,8 +82,7 @@ public final class WakingTask extends PostgresConnectorTask {
   }
 
   /**
-   * Requests a commit and ends the current poll, because Debezium confirms the offset only at the
-   * start of the next poll.
+   * Asks Debezium to confirm the stored offset to the slot, and ends the current poll. Debezium confirms the offset only at the start of the next poll, so a poll that kept waiting would delay the confirmation.
    */
   @Override
   public void commit() throws InterruptedException {
