@@ -12,22 +12,19 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * What differs between SQL databases. MySQL, MariaDB, H2 and SQLite are built in. For another one,
- * implement this interface, name the class in {@code
- * META-INF/services/org.outboxconnect.sql.SqlDialect}, and check it with {@code
- * outbox-store-contract}. Implementations must be thread-safe.
+ * Describes what differs between SQL databases. The dialects of MySQL, MariaDB, H2 and SQLite are built in. For another database, implement this interface, name the class in {@code
+ * META-INF/services/org.outboxconnect.sql.SqlDialect}, and check it with the tests in the module {@code outbox-store-contract}. Implementations must be thread-safe.
  *
- * <p>The defaults are standard SQL. All names that a dialect gets are plain identifiers.
+ * <p>The default methods produce standard SQL. All table, column and index names that a dialect receives are plain identifiers, which need no quotes.
  */
 public interface SqlDialect {
 
   /**
-   * Whether this dialect is the one for the database. It is called often, so it must not contact
-   * the server.
+   * Whether this dialect supports the database. This method is called often, so it must not contact the server.
    */
   boolean supports(DatabaseMetaData database) throws SQLException;
 
-  /** An expression for the microseconds since 1970 in UTC, also usable as a column's default. */
+  /** An expression for the current time, in microseconds since 1970 in UTC. The expression must also be usable as a column's default. */
   String nowMicros();
 
   /**
@@ -50,7 +47,7 @@ public interface SqlDialect {
   }
 
   /**
-   * The clause after a column's name that makes it a computed integer that can be indexed. If the
+   * The definition of an integer column that the database computes from an expression, without the column's name. It must be possible to index the column. If the
    * result is empty, the outbox gets no such column, and each poll has to scan past the events that
    * wait behind a parked event.
    */
@@ -85,7 +82,7 @@ public interface SqlDialect {
     return "FETCH FIRST " + rows + " ROWS ONLY";
   }
 
-  /** The clause after a query that locks its rows. */
+  /** The clause that is appended to a query to lock the selected rows. */
   default String forUpdate() {
     return "FOR UPDATE";
   }
@@ -118,18 +115,14 @@ public interface SqlDialect {
   }
 
   /**
-   * Finds properties of the database or of these tables that endanger the delivery guarantees. It
-   * runs in the application's transaction, so it must not change or commit anything, or make that
-   * transaction take its read snapshot.
+   * Finds properties of the database or of these tables that endanger the delivery guarantees. This method runs in the application's transaction, so it must not change or commit anything. It must also not cause that transaction to take its read snapshot.
    */
   default List<Finding> check(Connection connection, List<String> tables) throws SQLException {
     return List.of();
   }
 
   /**
-   * Marks the open transaction, so that the caller can later check that it is still the same one.
-   * After a deadlock, many databases roll back and let the next statement begin a new transaction,
-   * which would commit without the earlier changes.
+   * Marks the open transaction, so that the caller can later check that the same transaction is still open. After a deadlock, many databases roll back and let the next statement begin a new transaction. Without this check, that new transaction would commit without the earlier changes.
    */
   default TransactionMark markTransaction(Connection connection) throws SQLException {
     String savepoint = "outbox_" + Long.toHexString(ThreadLocalRandom.current().nextLong());
@@ -149,11 +142,11 @@ public interface SqlDialect {
     };
   }
 
-  /** A mark in a transaction. */
+  /** Identifies the transaction that was open when {@link SqlDialect#markTransaction} was called. */
   @FunctionalInterface
   interface TransactionMark {
 
-    /** Whether the marked transaction is still the open one. It is called at most once. */
+    /** Whether the marked transaction is still open. This method is called at most once for each mark. */
     boolean isIntact() throws SQLException;
   }
 }

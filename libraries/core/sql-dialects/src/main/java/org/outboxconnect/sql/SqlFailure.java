@@ -5,7 +5,7 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
 
-/** What an error of a database means. */
+/** The kinds of database error that this library distinguishes, whichever database reports them. */
 public enum SqlFailure {
   /** A primary or unique key has rejected a row. */
   DUPLICATE_KEY("23505"),
@@ -47,8 +47,7 @@ public enum SqlFailure {
   }
 
   /**
-   * Classifies an error by JDBC's exception classes and the common SQLSTATEs, including those of
-   * these constants.
+   * Classifies an error by its JDBC exception class and its SQLSTATE. This method recognizes the common SQLSTATEs, and the {@link #sqlState} of each constant of this enum.
    */
   public static SqlFailure of(SQLException error) {
     String state = String.valueOf(error.getSQLState());

@@ -13,7 +13,7 @@ import org.outboxconnect.sql.internal.Table;
 /**
  * Creates or upgrades the tables on a database that has an {@link SqlDialect}. If the tables are up
  * to date, it needs only the SELECT privilege. Several instances of an application may call it at
- * once, and a call that fails or is interrupted is resumed by the next.
+ * once, and if a call fails or is interrupted, the next call resumes its work.
  */
 public final class SqlMigrator {
 
@@ -33,18 +33,18 @@ public final class SqlMigrator {
   }
 
   /**
-   * Installs or upgrades an outbox, and returns the earlier version; 0 for none.
+   * Installs or upgrades an outbox. Returns the schema version that was installed before the call, or 0 if the outbox was not installed.
    *
-   * @param table {@code table} or {@code schema.table}, in ASCII letters, digits and _
+   * @param table the outbox's name, as {@code table} or {@code schema.table}. Each part may contain ASCII letters, digits and underscores
    */
   public static int migrateOutbox(DataSource dataSource, String table) throws SQLException {
     return migrate(dataSource, new Installation(Table.outbox(table), false));
   }
 
   /**
-   * Installs the inbox, and returns the earlier version; 0 for none.
+   * Installs the inbox. Returns the schema version that was installed before the call, or 0 if the inbox was not installed.
    *
-   * @param schema an existing schema; null for the connection's own
+   * @param schema an existing schema, or null for the connection's default schema
    */
   public static int migrateInbox(DataSource dataSource, @Nullable String schema)
       throws SQLException {

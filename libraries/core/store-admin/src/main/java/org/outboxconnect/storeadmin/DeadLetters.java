@@ -23,9 +23,7 @@ public interface DeadLetters {
   void requestRetry();
 
   /**
-   * Counts what is left after this object's {@link #requestRetry}: the selected dead letters, and
-   * the waiting records with the same keys, whenever those arrived. The default counts only the
-   * selected dead letters.
+   * Counts the records that are still unapplied after {@link #requestRetry} has been called on this object. The count includes the selected dead letters. It also includes the records with the same keys that wait behind them, even if those records arrived after the selection was made. The default implementation counts only the selected dead letters.
    */
   default List<Count> remaining() {
     return counts();
@@ -46,8 +44,8 @@ public interface DeadLetters {
   /**
    * A record that a consumer has not applied.
    *
-   * @param id its message ID, or its position if it has none
-   * @param position {@code topic:partition:offset}
+   * @param id the record's message ID, or its {@code position} if the record has no valid message ID
+   * @param position the record's position in Kafka, as {@code topic:partition:offset}
    */
   record DeadLetter(
       String id,

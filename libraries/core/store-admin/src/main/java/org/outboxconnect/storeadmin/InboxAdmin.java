@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 /** Administers the inbox of a database. */
 public interface InboxAdmin extends Installable {
 
-  /** Returns the backlog of each consumer that has dead letters. */
+  /** Returns the number and the age of the dead letters of each consumer that has any. */
   List<Backlog> backlogs();
 
   /** Selects dead letters by consumer and IDs. A null argument matches all. */
   DeadLetters deadLetters(@Nullable String consumer, @Nullable List<String> ids);
 
-  /** The topics of each consumer that has recorded its progress. */
+  /** Returns the topics that each consumer reads, by consumer name. It includes only the consumers that have recorded their progress in the database. */
   Map<String, List<String>> topics();
 
   /** Whether the inbox is known to have no rows. */
@@ -26,8 +26,7 @@ public interface InboxAdmin extends Installable {
   }
 
   /**
-   * The data source for {@code InboxPruner}; empty if the store itself deletes expired inbox
-   * entries.
+   * Returns the data source with which the class {@code InboxPruner} can delete expired inbox entries. The result is empty if the store deletes those entries by itself.
    */
   Optional<DataSource> dataSource();
 

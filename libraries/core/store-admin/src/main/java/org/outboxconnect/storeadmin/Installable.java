@@ -15,8 +15,7 @@ public interface Installable {
   Optional<Change> installation();
 
   /**
-   * Returns the installation as a script for the store's own client. By default it has only the
-   * steps that are missing.
+   * Returns a script that installs this outbox or inbox. The script is meant for the store's own command-line client, such as {@code mysql} or {@code mongosh}. In the default implementation, it has only the steps that are still missing.
    */
   default String script() {
     return installation().map(Change::script).orElse("");
@@ -24,8 +23,7 @@ public interface Installable {
 
   /**
    * Returns the change that removes this outbox or inbox with all its data; empty if nothing of it
-   * exists. The PostgreSQL implementation refuses, because only {@code outboxctl uninstall} also
-   * removes slots and roles.
+   * exists. The PostgreSQL implementation throws instead. On PostgreSQL, the slots and roles have to be removed too, and only {@code outboxctl uninstall} does that.
    */
   Optional<Change> removal();
 
@@ -35,7 +33,7 @@ public interface Installable {
   /**
    * A change that has not been made yet.
    *
-   * @param description what it does, as an imperative without a full stop
+   * @param description what the change does, as an imperative sentence without a full stop
    * @param script the change as a script for the store's own client
    */
   record Change(String description, String script, Runnable action) {}

@@ -21,8 +21,7 @@ public interface ParkedEvents {
   List<Parked> list(@Nullable List<String> ids, long limit);
 
   /**
-   * Returns the destinations of these parked events, by event ID. It omits what the login role may
-   * not read.
+   * Returns the destinations of these parked events, by event ID. The result omits the values that the login role lacks the privilege to read.
    */
   default Map<String, Destination> destinations(List<String> ids) {
     return Map.of();
@@ -45,7 +44,7 @@ public interface ParkedEvents {
   /**
    * Replaces columns of an event, which stays parked.
    *
-   * @param columns the new texts, for some of {@link #COLUMNS}
+   * @param columns the new values as strings, by column name. Each name must be in {@link #COLUMNS}
    */
   default void correct(String id, Map<String, String> columns) {
     throw new StoreAdminException(
@@ -92,9 +91,9 @@ public interface ParkedEvents {
       long laterEventsWaiting) {}
 
   /**
-   * An item of a document store.
+   * Describes the item in which a document store keeps an event.
    *
-   * @param sequence its sequence number; 0 if that is invalid
+   * @param sequence the event's sequence number, which orders the events of its aggregate. It is 0 if the stored number is invalid
    * @param invalidField the name of an invalid field; null if all fields are valid
    */
   record Stored(String key, long sequence, @Nullable String invalidField) {}

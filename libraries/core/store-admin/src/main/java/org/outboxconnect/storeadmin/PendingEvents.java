@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface PendingEvents {
 
-  /** Passes each event to the action, after the earlier events of its aggregate. */
+  /** Passes each pending event to the action. The events of one aggregate are passed in order. */
   void forEach(boolean withContent, Consumer<Pending> action);
 
   /**
@@ -21,11 +21,10 @@ public interface PendingEvents {
   long discard(boolean withContent, Predicate<Pending> selected);
 
   /**
-   * Corrects the selected events, lets the relay retry them, and returns their number. Both
-   * functions receive the events with their content.
+   * Corrects the selected events, lets the relay retry them, and returns their number. Both {@code selected} and {@code correction} receive the events with their headers and payloads.
    *
-   * @param correction returns the new texts for some of {@link ParkedEvents#COLUMNS}
-   * @throws StoreAdminException if the store cannot make this correction and keep the order
+   * @param correction returns an event's new values as strings, by column name. Each name must be in {@link ParkedEvents#COLUMNS}
+   * @throws StoreAdminException if the store cannot make this correction without risking the order of events
    */
   long correct(Predicate<Pending> selected, Function<Pending, Map<String, String>> correction);
 
@@ -33,20 +32,20 @@ public interface PendingEvents {
   enum State {
     /** The event waits for an operator. */
     PARKED,
-    /** The event waits for an operator, and all events of its topic wait for it. */
+    /** The event waits for an operator, and all other events of its topic wait behind this event. */
     HOLDS_TOPIC,
     /** The event waits for a topic that is missing, or to which access is denied. */
     AWAITS_TOPIC,
     /** The event waits for another event, or for the relay. */
     QUEUED,
-    /** The event was spilled and waits for the CDC relay. It cannot be changed until then. */
+    /** The event was spilled, and waits for the CDC relay to read it. It cannot be corrected or discarded in this state. */
     SPILLED
   }
 
   /**
    * An event that has yet to be delivered.
    *
-   * @param reason why it is parked, or awaits its topic
+   * @param reason why the event is parked, or why it waits for its topic
    * @param aggregate a key that identifies the event's aggregate; events with the same key are
    *     published in order
    * @param topic its topic; null unless the relay has recorded it
@@ -61,7 +60,7 @@ public interface PendingEvents {
       @Nullable String topic,
       ParkedEvents.Content content) {
 
-    /** Creates an event of a polled store. The event is parked if it has a reason. */
+    /** Creates a pending event of an outbox that a polling relay reads. The event is parked if {@code reason} is not null, and queued if it is null. */
     public static Pending polled(
         String id,
         @Nullable String reason,
@@ -78,7 +77,7 @@ public interface PendingEvents {
           content);
     }
 
-    /** Whether it waits for an operator. */
+    /** Whether the event waits for an operator. */
     public boolean isParked() {
       return state == State.PARKED || state == State.HOLDS_TOPIC;
     }

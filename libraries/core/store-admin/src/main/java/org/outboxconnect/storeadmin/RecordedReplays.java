@@ -17,10 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Line;
 
 /**
- * Runs replays through {@link OutboxAdmin#replay}, and records their history in one string that the
- * store keeps. The history has a line for each of the last 500 commands, newest first. A command is
- * a request for a replay, and is identified by its label, which is a text that describes the
- * selected events, and by the consumer that the replay is meant for.
+ * Runs replays, which send published events again, through {@link OutboxAdmin#replay}. This class records the history of the replays in one string that the store keeps. The history has a line for each of the last 500 commands, newest first. A <i>command</i> is a request for a replay. It is identified by its label and by the consumer that the replay is meant for. The <i>label</i> is a string that describes the selected events.
  */
 public final class RecordedReplays implements Replays {
   private static final int MAX_COMMANDS = 500;
@@ -30,9 +27,7 @@ public final class RecordedReplays implements Replays {
       new OutboxAdmin.Selection(null, null, null, null, null, null);
 
   /**
-   * One line of the history. Only a running replay keeps its label and selection, which can be
-   * long. The rate, which limits how fast the replay sends events, is optional, because earlier
-   * releases ignore it when they read a line, and omit it when they write one.
+   * One line of the history. The label and the selection can be long, so the line contains them only while the replay is running. The rate limits how fast the replay sends events. A line may lack the rate, because earlier releases ignore that field when they read a line, and omit it when they write the line.
    */
   private record Entry(
       UUID command, Run run, OutboxAdmin.Selection events, @Nullable Integer rate) {
@@ -103,8 +98,7 @@ public final class RecordedReplays implements Replays {
    * {@inheritDoc}
    *
    * <p>The first recorded run of a command gets an ID that is derived from the command, instead of
-   * a random ID. Earlier releases derive the same ID, so this run continues a replay that one of
-   * those releases started.
+   * a random ID. Earlier releases derive the same ID. If such a release has already started the replay, this run therefore continues it.
    */
   @Override
   public Prepared prepare(
@@ -175,8 +169,7 @@ public final class RecordedReplays implements Replays {
   }
 
   /**
-   * Prepares a recorded replay again, so that it can continue. Events that were written after its
-   * start are not part of it.
+   * Prepares a recorded replay again, so that it can continue. The replay does not include the events that were written after it first started.
    */
   private OutboxAdmin.Replay resume(Run run) {
     Entry entry = entry(run).orElseThrow();
@@ -197,7 +190,7 @@ public final class RecordedReplays implements Replays {
 
   /**
    * Saves a replay's progress, and returns the saved state. If another process has ended the
-   * replay, for example by cancelling it, that state is kept.
+   * replay, for example by cancelling it, the replay stays ended.
    */
   private Run update(Run run) {
     Entry stored = entry(run).orElse(null);

@@ -11,7 +11,7 @@ import org.outboxconnect.sql.SqlDialect;
 import org.outboxconnect.sql.SqlFailure;
 
 /**
- * The definition of a table. A later version can add tables, and columns that may be NULL.
+ * The definition of one table of an outbox or of the inbox. A later schema version can add further tables, and can add nullable columns to an existing table.
  *
  * @param columns the column definitions, each starting with the column's name
  * @param indexes the columns of each index, by the suffix of the index's name
@@ -24,7 +24,7 @@ record Definition(
 
   /**
    * Returns the tables that each version of an outbox's schema adds, starting with version 1.
-   * Version 3 adds no table, only the two columns and the index that {@link Lanes} describes.
+   * Version 3 adds no table, only two columns and an index that speed up polling; see {@link Lanes}.
    */
   static List<List<Definition>> outbox(Table outbox, SqlDialect dialect) {
     String history = "history " + dialect.longTextType();
@@ -35,8 +35,7 @@ record Definition(
   }
 
   /**
-   * The tables of version 1. The outbox table itself comes last, so that writers cannot use a
-   * partial installation.
+   * The tables of version 1. The outbox table itself is created last, so that writers cannot write events before the other tables exist.
    */
   private static List<Definition> firstOutbox(Table outbox, SqlDialect dialect) {
     String id = " " + dialect.textType(36) + " NOT NULL";
@@ -206,8 +205,7 @@ record Definition(
   }
 
   /**
-   * The statements that create the missing indexes. An index counts as missing if a query with the
-   * dialect's hint for it fails.
+   * The statements that create the missing indexes. To find out whether an index exists, this method runs a query that names the index in the dialect's index hint. The index counts as missing if that query fails.
    */
   List<String> missingIndexes(Sql sql) throws SQLException {
     List<String> statements = new ArrayList<>();

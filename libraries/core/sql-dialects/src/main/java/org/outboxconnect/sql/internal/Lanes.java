@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The columns and the index that schema version 3 adds to an outbox, so that a polling relay reads
- * only its own buckets, and no held events. A relay sets the column {@code held} to 1 for an event
+ * Manages the columns {@code held} and {@code lane} and their index, which schema version 3 adds to an outbox. With them, a polling relay reads only its own buckets, and skips the held events. A relay sets the column {@code held} to 1 for an event
  * that has to wait. The database computes the column {@code lane}, which is the bucket number of an
  * unpublished event, plus {@link #HELD} if the event is held. Each bucket thus has two lanes: one
  * for the events that can be sent, and one for the held events. Writers and relays that were built
@@ -15,7 +14,7 @@ import java.util.Optional;
  */
 public record Lanes(Table outbox) {
 
-  /** The distance between the two lanes of a bucket. */
+  /** The number that is added to the bucket number to get the lane of that bucket's held events. */
   public static final int HELD = 64;
 
   /** The lane of events that were published or discarded but still have {@code held} set. */
@@ -55,7 +54,7 @@ public record Lanes(Table outbox) {
   }
 
   /**
-   * The statements that add what is missing; none if the dialect does not support the generated
+   * Returns the statements that add the missing columns and the index. The list is empty if the dialect does not support the generated
    * column {@code lane}.
    */
   List<String> missing(Sql sql) throws SQLException {

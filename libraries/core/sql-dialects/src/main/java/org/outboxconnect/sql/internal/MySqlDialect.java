@@ -96,7 +96,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Forces the index. Another plan could read all published rows, or wait for a writer's
+   * Forces MySQL to use the given index. With a plan that MySQL chose itself, the statement could read all published rows, or wait for a writer's
    * uncommitted row.
    */
   @Override
@@ -114,8 +114,7 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   }
 
   /**
-   * Binds non-ASCII text as UTF-8 bytes. A string would be converted to the connection's character
-   * set, with ? for each character that the set lacks.
+   * Binds non-ASCII text as UTF-8 bytes. If the text were bound as a string, it would be converted to the connection's character set, and each character that the set lacks would become a question mark.
    */
   @Override
   public void setText(PreparedStatement statement, int index, String text) throws SQLException {
@@ -131,7 +130,8 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
   public SqlFailure classify(SQLException error) {
     if (error.getErrorCode() <= 0
         && String.valueOf(error.getMessage()).contains("max_allowed_packet")) {
-      return SqlFailure.TOO_LARGE; // the driver has refused to send the statement
+      // The driver itself has refused to send the statement, so there is no server error code.
+      return SqlFailure.TOO_LARGE;
     }
     return switch (error.getErrorCode()) {
       case 1062 -> SqlFailure.DUPLICATE_KEY;
@@ -158,7 +158,9 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
         findings.addAll(checkTable(sql, Table.parse(name)));
       } catch (SQLException e) {
         if (SqlFailure.of(e) != SqlFailure.MISSING_TABLE && SqlFailure.of(e) != SqlFailure.DENIED) {
-          throw e; // a missing table or privilege is reported later, when the table is used
+          // Throw all errors except a missing table or privilege. Those two are reported later,
+          // when the table is used.
+          throw e;
         }
       }
     }
@@ -179,9 +181,9 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
     }
     String lost =
         "A crash of the machine can undo commits whose events are published or whose Kafka offsets are committed";
-    if (row.getInt(2) != 1
-        && row.getInt(2)
-            != 3) { // 1 is durable, and so is MariaDB's value 3, which flushes even more often
+    // Commits are durable if innodb_flush_log_at_trx_commit is 1. They are also durable with
+    // MariaDB's value 3, which flushes even more often.
+    if (row.getInt(2) != 1 && row.getInt(2) != 3) {
       findings.add(
           new Finding(
               false,
@@ -221,7 +223,9 @@ record MySqlDialect(boolean isMariaDb) implements SqlDialect {
    */
   private List<Finding> checkTable(Sql sql, Table table) throws SQLException {
     Matcher options = OPTIONS.matcher(definition(sql, table));
-    if (!options.find()) { // with an sql_mode such as ANSI, the output omits the table options
+    if (!options.find()) {
+      // With an sql_mode such as ANSI, SHOW CREATE TABLE omits the table options. Ask again with
+      // an empty sql_mode.
       String mode = sql.query("SELECT @@SESSION.sql_mode", row -> row.getString(1)).get(0);
       sql.update("SET SESSION sql_mode = ''");
       try {

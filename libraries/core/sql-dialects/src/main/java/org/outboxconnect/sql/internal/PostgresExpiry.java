@@ -6,16 +6,14 @@ import java.time.Duration;
 import org.outboxconnect.contract.internal.Queries;
 
 /**
- * Calls the housekeeping functions of a PostgreSQL outbox, on a connection in autocommit.
+ * Calls the housekeeping functions of a PostgreSQL outbox. The connection must be in autocommit mode.
  *
  * @param home the quoted schema of the functions
  */
 public record PostgresExpiry(
     Connection connection, String table, String home, boolean isPartitioned) {
   /**
-   * Finds the schema of an outbox's functions, and whether its table is partitioned. The functions
-   * must either have the same owner as the table, which is the case if that owner ran the
-   * migrations, or be on the search path.
+   * Finds the schema of an outbox's functions, and whether its table is partitioned. The functions must be on the search path, or have the same owner as the table. They have the same owner if the table's owner ran the migrations.
    */
   private static final String DESCRIBE =
       """
@@ -25,7 +23,7 @@ public record PostgresExpiry(
       ORDER BY pronamespace = relnamespace DESC, pg_catalog.pg_function_is_visible(function.oid) DESC LIMIT 1
       """;
 
-  /** Looks up the outbox with this table name, written as in SQL. */
+  /** Looks up the outbox with this table name. The name is parsed as in an SQL statement, so it can have a schema and quotes. */
   public static PostgresExpiry of(Connection connection, String table) throws SQLException {
     return Queries.query(
             connection,

@@ -28,10 +28,8 @@ final class Shape {
   private Shape() {}
 
   /**
-   * Whether the migrations can have created the table. Users add columns and widen types, so the
-   * check is lenient: the table must not be a view, and the columns that the definition declares as
-   * numbers must be numeric. If the table lacks a column of the definition, more than half of its
-   * columns must be in the definition.
+   * Whether the existing table may have been created by the migrations. The check is lenient, because users add columns and widen types. The table must not be a view, and the columns that the definition declares as
+   * numbers must be numeric. If the table lacks a column of the definition, more than half of the table's own columns must be in the definition.
    */
   static boolean matches(Sql sql, Definition definition) throws SQLException {
     return sql.read(
@@ -42,7 +40,9 @@ final class Shape {
                     columnTypes(primary.connection(), definition.table()), definition.columns());
           } catch (SQLException e) {
             if (primary.dialect().classify(e) == SqlFailure.MISSING_TABLE) {
-              return true; // on H2, a table is briefly absent while another migration alters it
+              // Count a missing table as a match. On H2, a table is briefly absent while another
+              // migration alters it.
+              return true;
             }
             throw primary.translate(e);
           }
@@ -82,14 +82,16 @@ final class Shape {
     String catalog = connection.getCatalog();
     String schema = connection.getSchema();
     if (stored.schema() != null && schema == null) {
-      catalog = stored.schema(); // MySQL's drivers call a database a catalog
+      // On MySQL, the qualifier of a table is a database, which the drivers call a catalog.
+      catalog = stored.schema();
     } else if (stored.schema() != null) {
       schema = stored.schema();
     }
     try (ResultSet views =
         database.getTables(catalog, schema, stored.name(), new String[] {"VIEW"})) {
-      while (views
-          .next()) { // Compare the names, because getTables treats an underscore as a wildcard.
+      while (views.next()) {
+        // Compare the names again. getTables treats an underscore as a wildcard, so it can also
+        // return views with other names.
         if (table.name().equalsIgnoreCase(views.getString("TABLE_NAME"))) {
           return true;
         }

@@ -26,7 +26,7 @@ import org.outboxconnect.sql.SqlFailure;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Runs statements on a connection. A {@link Collection} parameter fills several placeholders. The
+ * Runs statements on a connection. If a parameter is a {@link Collection}, each of its elements fills one placeholder. The
  * exceptions that this class throws have the SQLSTATE of their {@link SqlFailure}, and their
  * messages quote no values from statements or rows.
  *
@@ -36,8 +36,7 @@ import org.outboxconnect.storeadmin.Finding;
 public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) {
 
   /**
-   * The rule name of the {@link Finding} that reports a read-only server. A failover can resolve
-   * that problem.
+   * The rule name of the {@link Finding} that reports a read-only server. That problem can end by itself, when a failover leads to a writable server.
    */
   public static final String READ_ONLY_RULE = "read-only-server";
 
@@ -79,16 +78,14 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns a copy whose queries reach the primary, for a connection that this library controls. A
-   * MySQL proxy may send queries to a replica, unless they are in a transaction.
+   * Returns a copy whose queries always reach the primary server. A MySQL proxy may send a query to a replica, unless the query is in a transaction. On MySQL, the copy therefore wraps its queries in transactions. Use it only for a connection whose transactions this library controls.
    */
   public Sql readingPrimary() {
     return new Sql(connection, dialect, dialect instanceof MySqlDialect);
   }
 
   /**
-   * Runs queries, in one shared transaction if that is needed for them to reach the primary. They
-   * must not lock or change rows.
+   * Runs several queries. If they need a transaction to reach the primary server (see {@link #readingPrimary}), they all share one transaction. The queries must not lock or change rows.
    */
   @SuppressWarnings({"try", "UnusedVariable"})
   public <T> T read(SqlDatabase.Work<T> queries) throws SQLException {
@@ -142,8 +139,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Runs a query, and returns the first column of its first row; empty if that is NULL or there is
-   * no row.
+   * Runs a query, and returns the first column of its first row. The result is empty if that value is NULL, or if there is no row.
    */
   public Optional<Long> number(String sql, @Nullable Object... parameters) throws SQLException {
     RowMapper<Optional<Long>> first =
@@ -206,8 +202,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
   }
 
   /**
-   * Returns the exception to throw in place of the driver's exception, whose message may reveal the
-   * values of a row.
+   * Returns the exception to throw in place of the driver's exception. The driver's exception is not thrown itself, because its message may reveal the values of a row.
    */
   public SQLException translate(SQLException error) {
     SqlFailure failure = dialect.classify(error);
@@ -224,7 +219,9 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
           default -> reasonOf(error);
         };
     String state = failure == SqlFailure.OTHER ? error.getSQLState() : failure.sqlState();
-    return failure == SqlFailure.CONFLICT // frameworks decide to retry by the exception's class
+    // A conflict gets its own exception class, because frameworks decide from the class of an
+    // exception whether to retry the transaction.
+    return failure == SqlFailure.CONFLICT
         ? new SQLTransactionRollbackException(text, state, error.getErrorCode())
         : new SQLException(text, state, error.getErrorCode());
   }
@@ -249,7 +246,7 @@ public record Sql(Connection connection, SqlDialect dialect, boolean pinsReads) 
         .replaceFirst("; SQL statement:$|\\.$", "");
   }
 
-  /** What an operator can do about a failure; empty if that is unknown. */
+  /** Returns a hint on what an operator can do about a failure, or an empty string if there is no hint for it. */
   public static String hint(SqlFailure failure) {
     return switch (failure) {
       case MISSING_TABLE, MISSING_COLUMN -> "run outboxctl install";

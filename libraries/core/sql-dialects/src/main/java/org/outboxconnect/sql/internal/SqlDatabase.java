@@ -13,15 +13,13 @@ import javax.sql.DataSource;
 import org.outboxconnect.sql.SqlFailure;
 
 /**
- * Runs short pieces of work in autocommit at READ COMMITTED, which takes no gap locks and sees no
- * uncommitted rows. The work relies on no state of a database session, and reads reach the primary,
- * so pools and proxies work. Thread-safe.
+ * Runs short pieces of work in autocommit mode, at the isolation level READ COMMITTED. At that level, a statement takes no gap locks and sees no uncommitted rows. This class can be used with connection pools and proxies, because the work does not rely on the state of a database session, and because its queries always reach the primary server. Thread-safe.
  */
 public final class SqlDatabase implements AutoCloseable {
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Statements on one connection. */
+  /** A piece of work that runs its statements on one connection, through an {@link Sql}. */
   @FunctionalInterface
   public interface Work<T> {
     T on(Sql sql) throws SQLException;
@@ -34,8 +32,7 @@ public final class SqlDatabase implements AutoCloseable {
   private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
   /**
-   * Creates an instance that keeps the connections of a {@link UrlDataSource} open. Any other data
-   * source is assumed to be a pool, and gets each connection back at once and unchanged.
+   * Creates an instance. If the data source is a {@link UrlDataSource}, this instance keeps the connections open for reuse. Any other data source is assumed to be a pool. A connection then goes back to the pool right after each piece of work, with its settings restored.
    *
    * @param timeout how long to wait for each response from the database; zero for the data source's
    *     own setting
@@ -60,7 +57,7 @@ public final class SqlDatabase implements AutoCloseable {
     for (;
         last != null && System.nanoTime() - last.sinceNanos > IDLE_NANOS;
         last = idle.pollFirst()) {
-      // the server or a firewall may have dropped a connection that was idle this long
+      // Do not reuse a connection that has been idle this long, because the server or a firewall may have dropped it.
       close(last.sql.connection());
     }
     Connection connection = last == null ? source.getConnection() : last.sql.connection();
@@ -72,7 +69,9 @@ public final class SqlDatabase implements AutoCloseable {
       return result;
     } catch (SQLException | RuntimeException | VirtualMachineError e) {
       close(connection);
-      close(); // after a failover, the idle connections also lead to the former primary
+      // Close the idle connections too. If the cause of the failure is a failover, they also lead
+      // to the former primary.
+      close();
       throw e;
     }
   }
@@ -98,21 +97,21 @@ public final class SqlDatabase implements AutoCloseable {
   }
 
   /**
-   * Makes the pool discard a connection. Without this, after a switchover the pool would keep
-   * lending connections that lead to the former primary, which is read-only, until those
-   * connections expire.
+   * Makes the pool discard a connection. After a switchover, the pool's connections lead to the former primary, which is read-only. Without this method, the pool would keep lending those connections until they expire.
    */
   private static void evict(Connection connection) {
     try (connection;
         Statement statement = connection.createStatement()) {
       connection.abort(Runnable::run);
-      statement.execute("SELECT 1"); // fails, which shows the pool that the connection is broken
+      // This statement fails on the aborted connection, which shows the pool that the connection
+      // is broken.
+      statement.execute("SELECT 1");
     } catch (SQLException expected) {
-      // The caller reports the original failure.
+      // Ignore this intended failure. The caller reports the error that has led to this call.
     }
   }
 
-  /** Statements on a connection to any database. */
+  /** A piece of work that runs its statements on a plain JDBC connection, so that the database needs no dialect. */
   @FunctionalInterface
   public interface Borrower<T> {
     T on(Connection connection) throws SQLException;

@@ -63,7 +63,7 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Warns if the connection's transactions begin without the write lock. A connection in autocommit
+   * Warns if the connection's transactions begin without SQLite's write lock. Such a transaction fails if the relay writes between the transaction's first read and its first write. A connection in autocommit
    * is exempt: it belongs to the relay or to a tool, and begins no transaction.
    */
   @Override
@@ -100,8 +100,7 @@ record SqliteDialect() implements SqlDialect {
   }
 
   /**
-   * Returns no locking clause. SQLite needs none, because a transaction's write fails if another
-   * transaction has written since the first one read.
+   * Returns no locking clause. SQLite does not need to lock the rows that a transaction reads. If another transaction writes after that read, the reading transaction fails as soon as it tries to write.
    */
   @Override
   public String forUpdate() {

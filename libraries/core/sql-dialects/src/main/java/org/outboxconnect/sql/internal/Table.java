@@ -8,7 +8,7 @@ import org.outboxconnect.contract.internal.InvalidInputException;
 /**
  * A table name that needs no quotes on any database.
  *
- * @param schema its schema; null for the connection's own
+ * @param schema the table's schema, or null for the connection's default schema
  */
 public record Table(@Nullable String schema, String name) {
 
@@ -31,8 +31,7 @@ public record Table(@Nullable String schema, String name) {
   }
 
   /**
-   * Parses the name of an outbox, and rejects one that is too long or reserved. The outbox's other
-   * tables are named after it.
+   * Parses the name of an outbox, and rejects a name that is too long or reserved. The length is limited because the names of the outbox's other tables add a suffix to this name.
    */
   public static Table outbox(String text) {
     Table table = parse(text);
@@ -48,7 +47,7 @@ public record Table(@Nullable String schema, String name) {
     return table;
   }
 
-  /** Table {@code inbox} in a schema, or in the connection's own. */
+  /** Returns the table {@code inbox} in the given schema. If the schema is null, the table is in the connection's default schema. */
   public static Table inbox(@Nullable String schema) {
     return parse(schema == null ? "inbox" : schema + ".inbox");
   }
@@ -61,7 +60,7 @@ public record Table(@Nullable String schema, String name) {
             .formatted(MAX_OUTBOX_LENGTH));
   }
 
-  /** The table whose name is this one's with a suffix. */
+  /** Returns the table in the same schema whose name is this table's name, an underscore and the suffix. */
   public Table with(String suffix) {
     return new Table(schema, name + "_" + suffix);
   }

@@ -51,7 +51,7 @@ public final class UrlDataSource implements DataSource {
     driver = findDriver(url);
   }
 
-  /** Whether the URL's scheme can be that of an SQL store. */
+  /** Whether the URL may refer to an SQL store, judging by its scheme. */
   public static boolean supports(String url) {
     return StoreUrl.isStoreUrl(url) && url.strip().matches("(?s)(jdbc|mysql|mariadb):.*");
   }
@@ -87,10 +87,8 @@ public final class UrlDataSource implements DataSource {
     Properties properties = new Properties();
     properties.compute("user", (key, none) -> user);
     properties.compute("password", (key, none) -> password);
-    if (url.scheme()
-        .matches(
-            "jdbc:(mysql|mariadb)")) { // without timeouts, these drivers wait forever for a server
-      // that hangs
+    if (url.scheme().matches("jdbc:(mysql|mariadb)")) {
+      // Set timeouts, because without them these drivers wait forever for a server that hangs.
       properties.setProperty("connectTimeout", "10000");
       properties.setProperty("socketTimeout", "10000");
     }
@@ -102,8 +100,7 @@ public final class UrlDataSource implements DataSource {
   }
 
   /**
-   * Converts a connection failure to an exception that omits the URL's parameters. Some drivers
-   * repeat the URL, whose parameters can contain secrets.
+   * Converts a connection failure to an exception that omits the URL's parameters. Some drivers include the whole URL in their error message, and its parameters can contain secrets.
    */
   private SQLException explain(Exception failure) {
     String reason =
@@ -154,7 +151,7 @@ public final class UrlDataSource implements DataSource {
     return false;
   }
 
-  /** The address without secrets. */
+  /** Returns the database's URL without its secrets. */
   @Override
   public String toString() {
     return url.toString();

@@ -17,7 +17,7 @@ import org.outboxconnect.schema.internal.SchemaObject;
 import org.outboxconnect.sql.internal.UrlDataSource;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** One database, with a shared connection that is opened on first use. Not thread-safe. */
+/** Runs administrative statements on one PostgreSQL database. All statements share one connection, which is opened on first use. Not thread-safe. */
 public class PostgresClient implements AutoCloseable {
   private static final String SCHEMAS_WITH_TABLE =
       """
@@ -26,7 +26,7 @@ public class PostgresClient implements AutoCloseable {
       WHERE relname = ?::name AND relkind IN ('r', 'p', 'v') AND nspname = coalesce(?::name, nspname) ORDER BY 1
       """;
 
-  /** Statements with a result. */
+  /** A piece of work that runs SQL statements and returns a result. */
   @FunctionalInterface
   public interface Work<T> {
     /** Runs the statements, and returns their result. */
@@ -42,7 +42,7 @@ public class PostgresClient implements AutoCloseable {
   /**
    * Creates a client without connecting.
    *
-   * @param schema if it is given, {@link #locate} looks only there
+   * @param schema the only schema in which {@link #locate} looks for a table, or null to look in all schemas
    * @param timeout the time limit of one query; zero for none
    */
   public PostgresClient(DataSource source, @Nullable String schema, Duration timeout) {
@@ -60,7 +60,9 @@ public class PostgresClient implements AutoCloseable {
   public Connection connection() throws SQLException {
     if (connection == null || connection.isClosed()) {
       connection = source.getConnection();
-      if (source instanceof UrlDataSource) { // Do not change the timeout of a pooled connection.
+      // Set the timeout only on a connection that was opened for this client. Any other data
+      // source may be a pool, whose connections must not be changed.
+      if (source instanceof UrlDataSource) {
         connection.setNetworkTimeout(Runnable::run, (int) timeout.multipliedBy(2).toMillis());
       }
     }
@@ -68,8 +70,7 @@ public class PostgresClient implements AutoCloseable {
   }
 
   /**
-   * Runs statements, and translates their failure. The message has only the error's first line,
-   * because the other lines can quote a row. The original exception is kept as the cause.
+   * Runs statements, and converts an {@link SQLException} to a {@link StoreAdminException}. The new exception's message has only the first line of the error, because the other lines can reveal the data of a row. The original exception is kept as the cause.
    */
   <T> T call(Work<T> work) {
     try {
@@ -100,7 +101,7 @@ public class PostgresClient implements AutoCloseable {
         first);
   }
 
-  /** A table with its schema, quoted for SQL; null if it does not exist. */
+  /** Returns a table's name with its schema, quoted for SQL. Returns null if the table does not exist. */
   public @Nullable String qualify(String table) throws SQLException {
     return text(
         "SELECT format('%I.%I', nspname, relname) FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = to_regclass(?)",
@@ -141,7 +142,7 @@ public class PostgresClient implements AutoCloseable {
         .toList();
   }
 
-  /** The outbox's schema, if {@link #locate} has found it outside the search path. */
+  /** Returns the outbox's schema if {@link #locate} has had to add that schema to the search path, and null if it has not. */
   public @Nullable String schemaOffPath() {
     return offPath;
   }

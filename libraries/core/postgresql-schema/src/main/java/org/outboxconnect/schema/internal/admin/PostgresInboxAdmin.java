@@ -14,8 +14,7 @@ import org.outboxconnect.storeadmin.DeadLetters;
 import org.outboxconnect.storeadmin.InboxAdmin;
 
 /**
- * Administers the inbox and the tables of its consumers in PostgreSQL. {@link #isInstalled} puts
- * their schema on the search path.
+ * Administers the inbox in PostgreSQL, including the tables that hold its consumers' progress and dead letters. As a side effect, {@link #isInstalled} puts the schema of these tables on the search path, where the other methods look for them.
  */
 public final class PostgresInboxAdmin extends PostgresInstallable implements InboxAdmin {
 
@@ -49,8 +48,7 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
   }
 
   /**
-   * Whether our inbox exists. It looks for {@code inbox_progress}, because an application may have
-   * its own table named inbox.
+   * Whether the inbox of Outbox Connect exists. This method looks for the table {@code inbox_progress} instead of {@code inbox}, because an application may have its own table named {@code inbox}.
    */
   @Override
   public boolean isInstalled() {
@@ -76,8 +74,7 @@ public final class PostgresInboxAdmin extends PostgresInstallable implements Inb
   }
 
   /**
-   * Reads each consumer's backlog from one {@code inbox_parked} table. The cost does not grow with
-   * the table's rows.
+   * Reads each consumer's backlog, which is the number and the age of its dead letters, from one {@code inbox_parked} table. The query reads a limited number of rows per consumer, so its cost stays bounded however large the table is.
    */
   public static List<Backlog> backlogs(Connection connection, String table) throws SQLException {
     return Queries.query(

@@ -9,8 +9,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ParkedEvents;
 
 /**
- * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods
- * need the installation's schema on the search path.
+ * Administers one outbox table. Except for {@link #isInstalled} and {@link #status}, the methods work only if the search path includes the schema in which the outbox migrations ran.
  */
 final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdmin {
   private final String table;
@@ -31,8 +30,7 @@ final class PostgresOutboxAdmin extends PostgresInstallable implements OutboxAdm
   }
 
   /**
-   * Counts the unpublished rows. Under CDC, that includes retained rows that are delivered, but
-   * whose {@code published_at} housekeeping has not set yet.
+   * Counts the unpublished rows. Under CDC, the count also includes {@code RETAINED} rows that have already been delivered, until housekeeping sets their {@code published_at}.
    */
   @Override
   public long undelivered() {

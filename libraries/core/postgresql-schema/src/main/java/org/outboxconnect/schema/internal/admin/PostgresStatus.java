@@ -25,8 +25,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 public record PostgresStatus(PostgresClient database, String table) {
 
   /**
-   * Finds the schemas whose status function may cover an outbox. There can be several, because two
-   * installations can have the same owner.
+   * Finds the schemas whose function {@code outbox_read_status} may report on an outbox. The function must have the same owner as the outbox, or be on the search path. Several schemas can match, because one owner can have run the outbox migrations in several schemas.
    */
   private static final String HOMES =
       """
@@ -54,8 +53,7 @@ public record PostgresStatus(PostgresClient database, String table) {
       """;
 
   /**
-   * Counts the unpublished rows, up to a limit. The subquery hides the limit from the planner,
-   * which then prefers the index's order.
+   * Counts the unpublished rows, up to a limit. The limit is written as a subquery, so that the planner does not know its value. The planner then prefers to read the rows in the order of the index.
    */
   private static final String WAITING =
       """
@@ -81,8 +79,7 @@ public record PostgresStatus(PostgresClient database, String table) {
   private static final int MAX_FALLBACK_SECONDS = 180;
 
   /**
-   * Returns the query for the status of all outboxes of the installation in the schema {@code
-   * home}. A caller can append conditions on the aliases {@code c} and {@code n}, which are each
+   * Returns the query for the status of all outboxes that are registered in the schema {@code home}, which is a schema in which the outbox migrations ran. A caller can append conditions on the aliases {@code c} and {@code n}, which are each
    * outbox's rows of pg_class and pg_namespace.
    */
   public static String query(String home) {
@@ -107,8 +104,7 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Converts seconds into an age of at least zero. The difference between two readings of a clock
-   * can be negative.
+   * Converts seconds into an age, and turns a negative value into zero. The seconds are the difference between two readings of a clock, and such a difference can be negative.
    */
   static Duration age(double seconds) {
     return Duration.ofMillis(Math.max(0, Math.round(seconds * 1000)));
@@ -174,9 +170,9 @@ public record PostgresStatus(PostgresClient database, String table) {
               .formatted(function),
           table);
     }
-    return mayRead(
-            home + ".outbox_held",
-            "outbox_table") // Before migration V25, there is no outbox_count_held.
+    // The function outbox_count_held is not available, for example because the schema does not
+    // have migration V25 yet. Count the rows directly, if this role may read them.
+    return mayRead(home + ".outbox_held", "outbox_table")
         ? database.number(
             "SELECT count(*) FROM (SELECT FROM %s.outbox_held WHERE outbox_table = ?::regclass LIMIT 100000) AS held"
                 .formatted(home),
@@ -185,8 +181,7 @@ public record PostgresStatus(PostgresClient database, String table) {
   }
 
   /**
-   * Reads the details of the oldest parked event; null if they cannot be read. The ID comes from
-   * the status, because the monitor's role may not read it from the polling relay's table.
+   * Reads the details of the oldest parked event, or returns null if they cannot be read. The event's ID is taken from the status row, because the monitor's role lacks the privilege to read that ID from the polling relay's table of parked events.
    */
   private ParkedEvents.@Nullable Parked oldestParked(String home, ResultSet status)
       throws SQLException {

@@ -8,7 +8,7 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreAdminProvider;
 import org.outboxconnect.storeadmin.StoreUrl;
 
-/** Provides the administration for {@code mysql:}, {@code mariadb:} and JDBC URLs. */
+/** Creates an {@link SqlAdmin} for {@code mysql:}, {@code mariadb:} and JDBC URLs. */
 public final class SqlAdminProvider implements StoreAdminProvider {
 
   /** Called by {@link java.util.ServiceLoader}. */

@@ -129,17 +129,14 @@ final class SqlDeadLetters implements DeadLetters {
   }
 
   /**
-   * Applies a statement to the selected rows, and requests a retry of the records that wait behind
-   * them, which are later records with the same key. Both happen in one transaction, so that a
-   * consumer does not retry a later record before the change. Returns the rows' keys, as parameters
-   * of {@link #WAITING}.
+   * Applies an UPDATE or a DELETE to the selected dead letters, and requests a retry of the records that wait behind them. Those are the later records with the same key. Both steps run in one transaction, so that a consumer does not retry a waiting record before its dead letter has been changed. Returns each distinct combination of consumer, key hash and topic among the selected dead letters, as the parameters for {@link #WAITING}.
    */
   private List<List<String>> change(String statement) {
     return admin.call(
         sql -> {
-          sql.connection()
-              .setAutoCommit(
-                  false); // No rollback is needed, because a failure closes the connection.
+          // Begin a transaction. If a statement fails, no explicit rollback is needed, because
+          // the connection is closed after a failure.
+          sql.connection().setAutoCommit(false);
           List<List<String>> keys =
               sql.query(
                   "SELECT DISTINCT consumer, key_hash, topic FROM %s%s AND key_hash IS NOT NULL"

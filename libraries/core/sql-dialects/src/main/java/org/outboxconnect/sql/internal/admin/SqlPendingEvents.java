@@ -15,7 +15,7 @@ import org.outboxconnect.storeadmin.PendingEvents;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
-/** The unpublished rows of an outbox. Each row is changed in its own transaction. */
+/** Reads and changes the pending events of an outbox, which are its unpublished rows. Each row is changed in its own transaction. */
 record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
 
   private static final String PAGE =
@@ -97,8 +97,7 @@ record SqlPendingEvents(SqlAdmin admin, Table outbox) implements PendingEvents {
   }
 
   /**
-   * Updates an unpublished event, and then deletes its parked row. In the opposite order, the event
-   * could be sent unchanged.
+   * Updates an unpublished event, and then deletes the row in {@code <outbox>_parked} that keeps the event parked. If that row were deleted first, the relay could send the event before the update.
    */
   private int update(Pending event, String set, List<?> values) {
     return admin.call(
