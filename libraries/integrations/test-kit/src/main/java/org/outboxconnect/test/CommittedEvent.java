@@ -23,10 +23,8 @@ import org.outboxconnect.sql.internal.Sql;
  *
  * @param value the value of the Kafka record; null for a tombstone. A JSON payload has the form in
  *     which PostgreSQL prints a jsonb value
- * @param headers the event's own headers, including its trace context. For a record of {@code
- *     OutboxProducer}, in which a header name can repeat, the map has the last value of each
- *     header, as text
- * @param topic the explicit topic; null if the aggregate type determines it
+ * @param headers the event's own headers, including its trace context. A Kafka record that was sent through {@code OutboxProducer} can have several headers with the same name. For such a record, the map has the last value of each header, as a string
+ * @param topic the explicit topic, which is a topic that the event itself names; null if the aggregate type determines the topic
  * @param key the key of the Kafka record
  */
 public record CommittedEvent(
@@ -76,8 +74,7 @@ public record CommittedEvent(
   }
 
   /**
-   * Returns the event as it would be after a commit, without writing anything. The database
-   * normalises a JSON payload, which can reorder its members.
+   * Returns the event as it would be after a commit, without writing anything. On PostgreSQL, this method lets the database convert a JSON payload to jsonb, which can reorder the payload's members.
    */
   public static CommittedEvent of(OutboxEvent event, DataSource dataSource) {
     byte[] value = event.isJson() ? normalised(event, dataSource) : event.payloadBytes();
@@ -126,7 +123,7 @@ public record CommittedEvent(
   /**
    * The record's value as text.
    *
-   * @throws IllegalStateException if it is a tombstone, or is not UTF-8
+   * @throws IllegalStateException if the event is a tombstone, or its value is not valid UTF-8
    */
   public String payload() {
     return text()
@@ -160,9 +157,9 @@ public record CommittedEvent(
   public InboxMessage toMessage(String topic) {
     Map<String, String> all = new HashMap<>(headers);
     all.put("eventId", id.toString());
-    if (!aggregateType.startsWith(
-        Envelope.TYPE_PREFIX)) { // This prefix marks a record of OutboxProducer, to which the relay
-      // adds only the header eventId.
+    // An aggregate type with this prefix marks a Kafka record that was sent through OutboxProducer.
+    // The relay adds only the header eventId to such a record. Other events get two more headers.
+    if (!aggregateType.startsWith(Envelope.TYPE_PREFIX)) {
       all.put("id", id.toString());
       all.put("eventType", eventType);
     }

@@ -20,15 +20,9 @@ import org.outboxconnect.sql.internal.Table;
  * Records the events that are committed to an outbox, in commit order and in every write mode. It
  * needs no Kafka and no relay, and does not interfere with a relay that is running. Thread-safe.
  *
- * <p>The first recorder adds the trigger {@code outbox_test_notify} to the outbox table, which
- * needs the privileges of the table's owner. If a relay has enabled logical decoding messages, the
- * recorder reads a temporary replication slot instead, which also needs {@code REPLICATION}, and
- * {@code CREATE} on the database for a publication. The slot and the publication are dropped on
- * close. The recorder also makes the outbox accept binary payloads and tombstones without a
- * connector. Use it on test databases only.
+ * <p>On PostgreSQL, the first recorder of an outbox adds the trigger {@code outbox_test_notify} to the outbox table. That needs the privileges of the table's owner. If a relay has enabled logical decoding messages, events can bypass the table, so the recorder reads a temporary replication slot instead. The role then also needs {@code REPLICATION}, and needs {@code CREATE} on the database in order to create a publication. The slot and the publication are dropped on close. An outbox normally accepts binary payloads and tombstones only after a connector has enabled them, so the recorder enables them too. Use the recorder on test databases only.
  *
- * <p>On other databases than PostgreSQL it only reads the table, and concurrent transactions appear
- * in the order of their inserts.
+ * <p>On databases other than PostgreSQL, the recorder only reads the table. The events of concurrent transactions then appear in the order of their inserts, instead of in commit order.
  */
 public final class OutboxRecorder implements AutoCloseable {
 
@@ -68,13 +62,13 @@ public final class OutboxRecorder implements AutoCloseable {
     return start(dataSource, "outbox");
   }
 
-  /** Starts to record an outbox table, named as for {@code OutboxWriter}. */
+  /** Starts to record an outbox table. Give its name in the same form as for {@code OutboxWriter}. */
   public static OutboxRecorder start(DataSource dataSource, String table) {
     return start(dataSource, table, DEFAULT_TIMEOUT);
   }
 
   /**
-   * Starts to record an outbox table, named as for {@code OutboxWriter}.
+   * Starts to record an outbox table. Give its name in the same form as for {@code OutboxWriter}.
    *
    * @param timeout how long to wait for open transactions; the default is 10 seconds
    * @throws IllegalStateException if the table is not an outbox, a privilege is missing, or an open
@@ -117,7 +111,7 @@ public final class OutboxRecorder implements AutoCloseable {
     return eventsSoFar();
   }
 
-  /** As {@link #events()}, for one event type. */
+  /** Like {@link #events()}, but returns only the events of one event type. */
   public List<CommittedEvent> events(String eventType) {
     requireNonNull(eventType, "eventType");
     return events().stream().filter(event -> event.eventType().equals(eventType)).toList();
@@ -142,7 +136,7 @@ public final class OutboxRecorder implements AutoCloseable {
     return found.get(0);
   }
 
-  /** As {@link #events()}, but ignores open transactions. */
+  /** Like {@link #events()}, but does not wait for open transactions. */
   public synchronized List<CommittedEvent> eventsSoFar() {
     requireOpen();
     try {

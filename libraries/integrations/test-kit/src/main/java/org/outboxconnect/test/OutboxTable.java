@@ -15,7 +15,7 @@ import org.outboxconnect.contract.internal.postgresql.Installations;
  * @param triggerFunction the name of the trigger function that notifies the recorder of inserted
  *     rows, also schema-qualified and quoted
  * @param messagePrefix the prefix of this outbox's logical decoding messages
- * @param emitsMessages whether {@code WAL_MESSAGE} events can bypass the table
+ * @param emitsMessages whether events in the write mode {@code WAL_MESSAGE} can be written as logical decoding messages, which bypass the table
  */
 record OutboxTable(
     long oid, String name, String triggerFunction, String messagePrefix, boolean emitsMessages) {
@@ -87,8 +87,7 @@ record OutboxTable(
 
   /**
    * Makes the outbox accept binary payloads and any explicit topic, which is a topic that the event
-   * itself names. It does nothing if the current role lacks the privilege, and it does not override
-   * what a relay has declared for the outbox.
+   * itself names. This method does nothing unless the current role has the privileges of the owner of the outbox's functions. If a relay has already registered its explicit topics for the outbox, that list stays unchanged.
    */
   void allowAllEvents(Session session, Duration timeout) throws SQLException {
     for (String sql :

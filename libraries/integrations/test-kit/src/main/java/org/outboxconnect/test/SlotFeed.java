@@ -12,8 +12,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Decodes inserts and logical decoding messages from the WAL, with a temporary slot and a
- * publication of its own. A relay's slot and publication are not touched.
+ * Reads an outbox's committed events from the WAL, for an {@link OutboxRecorder}. It decodes both inserts and logical decoding messages, and uses a temporary slot and a publication of its own. A relay's slot and publication are not touched.
  */
 final class SlotFeed implements EventFeed {
 
@@ -72,7 +71,7 @@ final class SlotFeed implements EventFeed {
         }
         case 'M' -> {
           boolean transactional = change.get() == 1;
-          change.getLong(); // LSN
+          change.getLong(); // Skip the message's LSN.
           if (terminated(change).equals(table.messagePrefix()) && transactional) {
             events.add(session.eventOf(counted(change)));
           }
@@ -91,20 +90,20 @@ final class SlotFeed implements EventFeed {
   private void readRelation(ByteBuffer change) {
     List<String> names = new ArrayList<>();
     columns.put(change.getInt(), names);
-    terminated(change); // schema
-    terminated(change); // table
-    change.get(); // replica identity
+    terminated(change); // Skip the schema's name.
+    terminated(change); // Skip the table's name.
+    change.get(); // Skip the replica identity.
     for (int left = change.getShort(); left > 0; left--) {
-      change.get(); // flags
+      change.get(); // Skip the column's flags.
       names.add(terminated(change));
-      change.getLong(); // type and modifier
+      change.getLong(); // Skip the column's type OID and type modifier.
     }
   }
 
   private Map<String, String> readInsert(ByteBuffer change) {
     List<String> names = columns.getOrDefault(change.getInt(), List.of());
-    change.get(); // the byte 'N', which announces the new row
-    change.getShort(); // number of columns
+    change.get(); // Skip the byte 'N', which announces the new row.
+    change.getShort(); // Skip the number of columns.
     Map<String, String> row = new HashMap<>();
     for (String column : names) {
       if (change.get() == 't') {

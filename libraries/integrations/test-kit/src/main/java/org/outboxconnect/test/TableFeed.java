@@ -17,7 +17,7 @@ import java.util.Set;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.sql.internal.Table;
 
-/** Reads the outbox of a database other than PostgreSQL, where every event stays a row. */
+/** Reads committed events for an {@link OutboxRecorder} by querying the outbox table. It is used for databases other than PostgreSQL, which keep every event as a row in that table. */
 final class TableFeed implements EventFeed {
 
   private static final JsonFactory JSON = new JsonFactory();
@@ -74,7 +74,7 @@ final class TableFeed implements EventFeed {
   }
 
   /**
-   * Parses headers as the relay sends them: a value other than a string becomes its JSON text, and
+   * Converts the JSON object in the column {@code headers} to the headers that the relay would send: a value other than a string becomes its JSON text, and
    * a member whose value is null is left out.
    */
   private static Map<String, String> headers(String json) {

@@ -11,7 +11,7 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.images.builder.Transferable;
 import org.testcontainers.utility.DockerImageName;
 
-/** A distributed Connect worker in Apache Kafka's image, with the plugin archive from this jar. */
+/** A container that runs a Kafka Connect worker in distributed mode, from Apache Kafka's image. The Outbox Connect plugins are installed from an archive that is a resource of this jar. */
 final class ConnectContainer extends GenericContainer<ConnectContainer> {
 
   static final Duration TIMEOUT = Duration.ofMinutes(3);

@@ -26,7 +26,7 @@ import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.TestcontainersConfiguration;
 
 /**
- * PostgreSQL, Kafka and Kafka Connect with a running CDC relay. After {@link #start()}, an event
+ * Runs PostgreSQL, Kafka and Kafka Connect with a CDC relay in containers, for tests. After {@link #start()}, an event
  * that is committed to table {@code outbox} arrives in topic {@code <aggregate type>.events}.
  *
  * <p>{@link #postgres()} and {@link #kafka()} are Testcontainers' own classes, so Spring Boot's
@@ -61,7 +61,7 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Uses other images with the layout of {@code postgres} and {@code apache/kafka}. The Kafka image
+   * Uses the given images, which must have the same layout as the images {@code postgres} and {@code apache/kafka}. The Kafka image
    * also runs the Connect worker.
    */
   public OutboxContainers(String postgresImage, String kafkaImage) {
@@ -95,8 +95,7 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Leaves the database empty, because an application's Flyway expects an empty schema on its first
-   * run. Call {@link #startRelay()} once the application has run the outbox migrations.
+   * Makes {@link #start()} leave the database empty, and not start the relay. Use this if the application runs the migrations with Flyway, which expects an empty schema on its first run. Call {@link #startRelay()} once the application has run the outbox migrations.
    */
   public synchronized OutboxContainers withEmptyDatabase() {
     installsSchema = false;
@@ -205,10 +204,7 @@ public final class OutboxContainers implements Startable {
   }
 
   /**
-   * Whether a container engine is available. The Kafka and PostgreSQL containers below check this
-   * before they report their image name, and report the default name if there is no engine. Spring
-   * Boot asks each {@code @ServiceConnection} for that name even if the test was skipped, and
-   * Testcontainers needs an engine to answer.
+   * Whether a container engine, such as Docker, is available. Spring Boot asks each {@code @ServiceConnection} container for its image name even if the test was skipped, and Testcontainers needs an engine to answer. The Kafka and PostgreSQL containers below therefore call this method first, and return their default image name if there is no engine.
    */
   private static boolean hasEngine() {
     return DockerClientFactory.instance().isDockerAvailable();

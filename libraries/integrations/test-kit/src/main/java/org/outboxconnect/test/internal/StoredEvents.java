@@ -13,7 +13,7 @@ import org.outboxconnect.contract.internal.PayloadFormat;
 import org.outboxconnect.records.internal.header.Envelopes;
 import org.outboxconnect.test.CommittedEvent;
 
-/** Decodes stored events as a relay does. */
+/** Converts rows of the outbox table to {@link CommittedEvent} objects. It decodes a row's payload and headers in the same way as a relay. */
 public final class StoredEvents {
   private StoredEvents() {}
 

@@ -10,7 +10,7 @@ import org.springframework.context.annotation.Import;
 
 /**
  * Adds an {@link InMemoryOutbox} as the primary {@code Outbox} bean of a test slice, such as {@code
- * WebMvcTest}. It is cleared before each test method.
+ * WebMvcTest}. The outbox's events are cleared before each test method.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

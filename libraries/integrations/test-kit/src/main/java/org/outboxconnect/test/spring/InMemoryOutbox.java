@@ -24,7 +24,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * An {@link Outbox} without a database, for unit tests and slices. It serializes and validates
+ * An {@link Outbox} without a database, for unit tests and Spring Boot test slices. It serializes and validates
  * events as the real outbox does, but needs no transaction. If an event is published in a
  * transaction that rolls back, the event disappears. Payloads keep the whitespace and member order
  * that the JSON mapper wrote, because no database normalizes them. Thread-safe.
@@ -40,7 +40,7 @@ public final class InMemoryOutbox implements Outbox {
     this(new StaticListableBeanFactory());
   }
 
-  /** Uses the mapper, {@link OutboxWriter} and {@link EventHeaders} beans, where they exist. */
+  /** Uses the application's JSON mapper, {@link OutboxWriter} and {@link EventHeaders} beans, if it has them. */
   InMemoryOutbox(BeanFactory beans) {
     codec = JsonCodec.of(beans);
     OutboxWriter writer =
@@ -75,12 +75,9 @@ public final class InMemoryOutbox implements Outbox {
   }
 
   private CommittedEvent stored(OutboxEvent event) {
-    if (event
-        .aggregateType()
-        .startsWith(
-            Envelope.TYPE_PREFIX)) { // This event is a Kafka record that was sent through an
-      // OutboxProducer. Only its stored form has all parts of the
-      // record, so build the outbox row and decode that row.
+    if (event.aggregateType().startsWith(Envelope.TYPE_PREFIX)) {
+      // This event is a Kafka record that was sent through an OutboxProducer. Only the row that the
+      // writer would store has all parts of that record, so build the row and decode it.
       return StoredEvents.decode(
           converter.writer().rows(List.of(event), Integer.MAX_VALUE).get(0),
           Map.of(PayloadFormat.MARKER, PayloadFormat.BYTES.marker()));
@@ -100,7 +97,7 @@ public final class InMemoryOutbox implements Outbox {
         StandardCharsets.UTF_8.encode(event.aggregateId()));
   }
 
-  /** The events of a class, like {@link OutboxTester#committed(Class)}. */
+  /** Returns the events of a Java class, deserialized as instances of that class. They are selected as in {@link OutboxTester#committed(Class)}. */
   public <T> List<T> committed(Class<T> type) {
     return TypedEvents.read(committed(), type, codec);
   }
@@ -113,7 +110,7 @@ public final class InMemoryOutbox implements Outbox {
     return TypedEvents.read(committed(), topic, type, codec);
   }
 
-  /** All events in order, including those of a transaction that is still open. */
+  /** Returns all events in the order in which they were published, including those of a transaction that is still open. */
   public List<CommittedEvent> committed() {
     return List.copyOf(events);
   }

@@ -10,8 +10,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 
 /**
- * The beans of {@code AutoConfigureInMemoryOutbox}. This class is not a component, so no component
- * scan finds it.
+ * Defines the beans that the annotation {@code AutoConfigureInMemoryOutbox} imports. This class is not annotated as a Spring component, so that the application's component scan does not find it.
  */
 final class InMemoryOutboxBeans {
 

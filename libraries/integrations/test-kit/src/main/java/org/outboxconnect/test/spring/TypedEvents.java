@@ -12,7 +12,7 @@ import org.outboxconnect.spring.internal.EventClass;
 import org.outboxconnect.spring.internal.JsonCodec;
 import org.outboxconnect.test.CommittedEvent;
 
-/** Selects committed events by their class, and reads them back. */
+/** Selects committed events by their Java class or their topic, and deserializes their payloads. */
 final class TypedEvents {
   private TypedEvents() {}
 

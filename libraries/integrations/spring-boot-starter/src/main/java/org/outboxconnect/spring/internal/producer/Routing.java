@@ -19,8 +19,7 @@ import org.springframework.kafka.core.ProducerFactory;
 import org.springframework.kafka.core.ProducerPostProcessor;
 
 /**
- * Makes a factory's producers send the listed topics through the outbox, and all other topics
- * directly to Kafka. The listed topics are those of {@code outbox.kafka.topics}. This class wraps
+ * Makes the producers of a Spring Kafka {@link ProducerFactory} write a record to the outbox if its topic is listed in {@code outbox.kafka.topics}. Records for all other topics go directly to Kafka. This class wraps
  * each producer in a dynamic proxy, because the {@code Producer} interface differs between Kafka 3
  * and 4.
  */
@@ -72,9 +71,7 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     }
 
     /**
-     * Returns the producer that writes to the outbox. It is created on first use, because creating
-     * it fails for unsupported settings, and a producer with such settings may never send a listed
-     * topic.
+     * Returns the producer that writes to the outbox. That producer is created only on first use, because its creation fails if the application's producer has settings that the outbox does not support. Such settings must not cause an error as long as the application's producer sends to no listed topic.
      */
     private synchronized Producer<K, V> outbox() throws SQLException {
       try {
@@ -106,8 +103,7 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
   }
 
   /**
-   * Returns the factory's serializer after checking that the producer uses the same class. Kafka's
-   * settings show that class even if the serializer was passed as an object.
+   * Returns the factory's serializer after checking that its class equals {@code used}, the serializer class in the actual producer's settings. The two can differ if a {@code KafkaTemplate} has copied the factory with other settings. Kafka puts the class into the producer's settings even if the serializer was passed as an object.
    */
   private static <T> @Nullable Serializer<T> verified(
       @Nullable Serializer<T> serializer, @Nullable Object used) {
@@ -119,7 +115,7 @@ record Routing<K, V>(ProducerFactory<K, V> factory, ProducerHooks hooks)
     return serializer;
   }
 
-  /** Omits the factory's settings. */
+  /** Returns a fixed text, so that the factory's settings are not printed. */
   @Override
   public String toString() {
     return "Outbox routing";

@@ -17,7 +17,7 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Records IDs in an SQL inbox in Spring's current transaction. Recording an ID also registers a
+ * Records message IDs in an SQL inbox in Spring's current transaction. Recording an ID also registers a
  * check that runs before the commit, just as publishing an event does. The check fails the commit
  * if an SQL error has aborted the transaction or undone a part of it, so that the transaction
  * cannot commit only some of its changes.
@@ -71,8 +71,7 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
   }
 
   /**
-   * Throws if the table or a privilege is missing, because every record would then fail, and Spring
-   * Kafka's default error handler would drop it. It does not throw if the database is unavailable.
+   * Tests the inbox with an insert that is rolled back, and throws if the table or a privilege is missing. Without this test, the listener would fail for every Kafka record, and Spring Kafka's default error handler would drop each of those records. This method does not throw if the database is unavailable.
    */
   public void requireUsable() {
     refusalOf(connection -> inbox.record(connection, UUID.randomUUID()))
@@ -83,7 +82,7 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
             });
   }
 
-  /** Whether the database is known to deny {@link #remove}. */
+  /** Whether {@link #remove} would fail because the table or a privilege is missing. This method tries a removal and rolls it back. It returns false if the database is unavailable. */
   public boolean deniesRemoval() {
     return refusalOf(connection -> inbox.remove(connection, List.of(UUID.randomUUID())))
         .isPresent();
@@ -105,7 +104,7 @@ public record JdbcInbox(DataSource dataSource, Inbox inbox) implements Transacti
     }
   }
 
-  /** Whether the table or a privilege is missing. */
+  /** Whether the exception reports that the inbox table or a privilege is missing. */
   public static boolean isRefusal(SQLException e) {
     return String.valueOf(e.getSQLState()).startsWith("42");
   }

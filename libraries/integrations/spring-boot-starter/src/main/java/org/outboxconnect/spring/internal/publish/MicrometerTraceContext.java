@@ -12,8 +12,7 @@ import org.outboxconnect.client.OutboxWriter;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
- * Provides the current span of Boot's tracer as W3C headers, whichever format the application
- * propagates.
+ * Supplies the writer with the current span of the application's Micrometer tracer, as W3C trace context headers. It uses the W3C format even if the application propagates traces in another format.
  */
 final class MicrometerTraceContext {
 

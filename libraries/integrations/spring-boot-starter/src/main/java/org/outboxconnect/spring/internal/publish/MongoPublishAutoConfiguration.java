@@ -29,9 +29,11 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
     })
 public final class MongoPublishAutoConfiguration {
 
+  // This bean is never lazy, because creating it installs the outbox in MongoDB. That must happen
+  // before the relay starts.
   @Bean
   @ConditionalOnMissingBean
-  @Lazy(false) // the outbox must be installed before the relay starts
+  @Lazy(false)
   Outbox mongoOutbox(
       MongoClient client,
       MongoDatabaseFactory databases,
@@ -59,10 +61,9 @@ public final class MongoPublishAutoConfiguration {
         Binder.get(environment).bind("outbox.housekeeping.retention", Duration.class).isBound()
             ? properties.getHousekeeping().getRetention()
             : null;
-    if (installs
-        || retention
-            != null) { // Skip this call if there is nothing to install or configure, so that the
-      // application can start without its database.
+    // Store in MongoDB how long published events are kept. Skip this if there is nothing to install
+    // or configure, so that the application can then start while MongoDB is unavailable.
+    if (installs || retention != null) {
       outbox.current().keepPublishedEvents(retention);
     }
     return outbox;

@@ -70,8 +70,7 @@ public final class PublishAutoConfiguration {
       JsonCodec json,
       BeanFactory beans,
       ObjectProvider<Migrations> migrations) {
-    // Create the Migrations bean first, because it applies the migrations and stores the outbox
-    // table's name in the properties.
+    // Make Spring create the Migrations bean before the properties are read below. That bean applies the migrations, and stores the outbox table's name in the properties.
     migrations.ifAvailable(applied -> {});
     OutboxWriter.Builder writer =
         OutboxWriter.builder()
@@ -93,10 +92,12 @@ public final class PublishAutoConfiguration {
     return writer.build();
   }
 
+  // This bean is never lazy, because creating it sets up the checks that TransactionTracker adds to
+  // each transaction. That must happen before the first transaction begins.
   @Bean
   @ConditionalOnMissingBean
   @ConditionalOnSingleCandidate(DataSource.class)
-  @Lazy(false) // the outbox must set up its transaction checks before the first transaction begins
+  @Lazy(false)
   Outbox outbox(
       DataSource dataSource,
       TransactionTracker tracker,

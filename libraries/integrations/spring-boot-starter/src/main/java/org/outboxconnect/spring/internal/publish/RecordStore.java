@@ -8,18 +8,17 @@ import org.outboxconnect.client.OutboxEvent;
  * application's Kafka sends as events.
  */
 interface RecordStore {
-  /** The running transaction on the outbox's database. */
+  /** Returns the current thread's open transaction on the outbox's database, if there is one. */
   Optional<Tracked> transaction();
 
   /**
-   * Writes the event in the transaction. It does not flush JPA changes, because the caller may be
-   * an entity callback.
+   * Writes the event in the transaction. Unlike {@code Outbox.publish}, this method never flushes pending JPA changes first, because the caller may be a JPA entity callback that runs during a flush.
    */
   void append(OutboxEvent event, Tracked transaction);
 
-  /** Writes the event, and commits it at once. */
+  /** Writes the event in a transaction of its own, and commits that transaction at once. */
   void appendAlone(OutboxEvent event);
 
-  /** Ends the running transaction in the database, so that its commit throws. */
+  /** Aborts the current transaction in the database itself, so that Spring's commit throws. This is used when it is too late for Spring's rollback-only flag to take effect. */
   void abort();
 }

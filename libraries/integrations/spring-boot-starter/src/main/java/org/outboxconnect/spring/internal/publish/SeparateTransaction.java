@@ -23,9 +23,7 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Commits a write outside Spring's transactions. It prefers an idle connection that the thread
- * already holds, because threads that each hold a connection and wait for a second connection can
- * exhaust the pool.
+ * Commits a write in a JDBC transaction of its own, which Spring does not manage. The outbox uses this class to store a Kafka send that cannot join a Spring transaction. If the thread already holds an idle connection, this class uses that connection instead of taking a second one. Threads that each hold a connection and wait for a second connection can exhaust the pool.
  */
 final class SeparateTransaction {
   private static final String HINT =
@@ -34,7 +32,7 @@ final class SeparateTransaction {
   private final ObjectProvider<DataSourcePoolMetadataProvider> pools;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  /** The number of connections that are held by threads which wait here for another one. */
+  /** The number of connections that threads hold while they wait in {@link #borrow} for an additional connection. */
   private final AtomicInteger heldByWaiters = new AtomicInteger();
 
   SeparateTransaction(ObjectProvider<DataSourcePoolMetadataProvider> pools) {
@@ -48,8 +46,9 @@ final class SeparateTransaction {
       commit(idle, write);
       return;
     }
-    TransactionSynchronizationManager.setCurrentTransactionReadOnly(
-        false); // a routing data source may choose a replica if this flag is set
+    // Clear Spring's read-only flag during the write, because a routing data source may choose a
+    // read replica if that flag is set.
+    TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
     try (Connection connection = borrow(source)) {
       commit(connection, write);
     } finally {
@@ -58,9 +57,7 @@ final class SeparateTransaction {
   }
 
   /**
-   * Takes a further connection from the pool. If every connection of the pool would then belong to
-   * a thread that waits for a further one, none of them could continue. In that case this thread
-   * fails instead of waiting, which lets the others continue.
+   * Takes a connection from the pool, in addition to any that this thread already holds. If all connections of the pool belong to threads that wait for an additional connection, none of those threads can continue. This method fails instead of completing such a deadlock, which lets the other threads continue.
    */
   private Connection borrow(DataSource source) throws SQLException {
     int held = heldConnections(source);
@@ -85,8 +82,7 @@ final class SeparateTransaction {
   }
 
   /**
-   * Warns once if the whole pool is in use. The pool's own error comes only after its timeout, when
-   * the caller may have given up.
+   * Warns once if the whole pool is in use. The pool itself reports the shortage only after its timeout. By then, the code that waits for the send may have given up, and would not see that error.
    */
   private void warnIfExhausted(DataSource source) {
     if (!hasWarned.get()
@@ -112,8 +108,7 @@ final class SeparateTransaction {
   }
 
   /**
-   * Counts the connections of this data source that the thread holds. It returns 0 behind a router
-   * or a lazy proxy, where it is unknown which pool they are from, if any.
+   * Counts the connections of this data source that the thread holds. The result is 0 for a routing data source or a {@link LazyConnectionDataSourceProxy}. With those, it is unknown which pool a connection is from, or whether it has been taken from a pool yet.
    */
   private static int heldConnections(DataSource source) {
     if (DataSources.router(source).isPresent()
@@ -131,10 +126,9 @@ final class SeparateTransaction {
   private static boolean isWritable(Connection connection) {
     try {
       return !connection.isClosed() && !connection.isReadOnly();
-    } catch (
-        SQLException
-            busy) { // MySQL's driver answers isReadOnly() by querying the server, and that query
-      // fails while the connection is streaming a result.
+    } catch (SQLException busy) {
+      // Treat the connection as unusable. MySQL's driver answers isReadOnly() by querying the
+      // server, and that query fails while the connection is streaming a result.
       return false;
     }
   }
@@ -170,7 +164,7 @@ final class SeparateTransaction {
   }
 
   /**
-   * Finds the idle connection of an open Hibernate session. With open-in-view, a request keeps its
+   * Finds the idle connection of an open Hibernate session. With {@code spring.jpa.open-in-view}, a web request keeps its
    * connection between transactions.
    */
   private static final class OpenSession {

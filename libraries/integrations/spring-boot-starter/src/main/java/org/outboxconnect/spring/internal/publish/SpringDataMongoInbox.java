@@ -19,15 +19,15 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.transaction.TransactionManager;
 
-/** Records IDs in the session of a {@link MongoTransactionManager}'s current transaction. */
+/** Records message IDs in a MongoDB inbox, in the current transaction of a {@link MongoTransactionManager}. */
 public final class SpringDataMongoInbox implements TransactionInbox {
   private final MongoDatabaseFactory databases;
   private final Function<String, MongoInbox> create;
 
-  /** The inboxes by database name, because a factory can choose a database for each tenant. */
+  /** The inboxes by database name, because the {@link MongoDatabaseFactory} can choose a database for each tenant. */
   private final Map<String, MongoInbox> inboxes = new ConcurrentHashMap<>();
 
-  /** Creates the inbox of a consumer, whose entries expire after the retention. */
+  /** Creates the inbox of one consumer. Its entries expire after the time {@code retention}. */
   public SpringDataMongoInbox(
       TransactionManager manager, BeanFactory beans, String consumer, Duration retention) {
     SpringInternals.MONGO_SESSION.verify();

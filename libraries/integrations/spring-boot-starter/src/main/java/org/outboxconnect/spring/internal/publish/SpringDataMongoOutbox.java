@@ -25,7 +25,7 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Writes events in the session of Spring Data MongoDB's current transaction. */
+/** Writes events to a MongoDB outbox, in Spring Data MongoDB's current transaction. */
 final class SpringDataMongoOutbox implements Outbox, RecordStore {
 
   private final MongoDatabaseFactory databases;
@@ -33,7 +33,7 @@ final class SpringDataMongoOutbox implements Outbox, RecordStore {
   private final Events converter;
   private final BiConsumer<String, String> committed;
 
-  /** The outboxes by database name, because a factory can choose a database for each tenant. */
+  /** The outboxes by database name, because the {@link MongoDatabaseFactory} can choose a database for each tenant. */
   private final Map<String, MongoOutbox> outboxes = new ConcurrentHashMap<>();
 
   SpringDataMongoOutbox(

@@ -28,18 +28,14 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The state of one transaction that {@link TransactionTracker} follows. Its callbacks run before
- * all other transaction synchronizations. Immediately before the commit, it runs the <i>last
- * check</i>, which throws if the transaction must not commit, for example because one of its events
- * could not be written.
+ * Holds the state of one Spring transaction that {@link TransactionTracker} follows. This object is registered as a transaction synchronization, and runs before all other synchronizations. Immediately before the commit, it runs the <i>last check</i>, which throws if the transaction must not commit, for example because one of its events could not be written. A <i>participant</i> is an inner {@code @Transactional} method that has joined the transaction.
  */
 final class Tracked implements TransactionSynchronization, PriorityOrdered {
   final TransactionExecution execution;
   final TransactionGuard guard = new TransactionGuard();
 
   /**
-   * The aggregates that this transaction, or a suspended outer transaction, has locked for its
-   * events.
+   * The aggregates that are locked for this transaction's events, if {@code outbox.lock-aggregates} is set. Each lock is held by this transaction, or by a suspended outer transaction. An element consists of the database's URL, the aggregate type and the aggregate ID.
    */
   final Set<List<String>> locks = new LinkedHashSet<>();
 
@@ -50,7 +46,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   @Nullable SendWarnings warnings; // null until the transaction sends a Kafka record
 
   /**
-   * Whether it is too late for the last check, so that only the database can prevent the commit.
+   * Whether the last check has begun, and will not run again. After that point, a failure can prevent the commit only by aborting the transaction in the database.
    */
   boolean isPastLastCheck;
 
@@ -60,8 +56,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private @Nullable RouteGuard route;
 
   /**
-   * The resources that belong to this transaction. A connection that is bound later, or by an outer
-   * transaction, is not among them.
+   * The resources, such as connection holders, that Spring has bound to the thread for this transaction. The list excludes a resource that is bound after the transaction has begun, or that belongs to an outer transaction.
    */
   private final List<Object> resources;
 
@@ -74,17 +69,16 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   private boolean hasFailed; // a statement or an inner transactional method has failed
   private boolean flushing;
   private boolean isCompleting;
-  private @Nullable Integer
-      outcome; // the completion status, such as STATUS_COMMITTED; null until Spring reports it
+
+  /** The completion status, such as STATUS_COMMITTED; null until Spring reports it. */
+  private @Nullable Integer outcome;
 
   private record Saved(Map<Runnable, Integer> afterCommit, int locks) {}
 
   Tracked(TransactionExecution transaction, PlatformTransactionManager manager) {
     this.execution = transaction;
     this.manager = manager;
-    // Count the manager's own resource as this transaction's even if another tracked transaction
-    // owns it, because the JDBC manager takes over
-    // the connection that an ended JPA transaction has left bound.
+    // Collect the thread's resources that no other tracked transaction owns. Always include the resource of this transaction's manager, even if another transaction owns it. A JPA transaction that has ended can leave its connection bound to the thread, and the JDBC transaction manager then uses that connection for its new transaction.
     Object begun =
         manager instanceof ResourceTransactionManager own
             ? TransactionSynchronizationManager.getResource(own.getResourceFactory())
@@ -117,8 +111,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Whether the transaction is still open. It also asks Hibernate, which runs callbacks of its own
-   * after it has committed, and before Spring reports the commit.
+   * Whether the transaction is still open. This method also asks Hibernate, because Spring's status is not enough. Hibernate runs callbacks of its own after it has committed, and before Spring reports the commit.
    */
   boolean isOpen() {
     return outcome == null && (hibernate == null || hibernate.isOpen());
@@ -128,7 +121,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
     return outcome != null && outcome == STATUS_ROLLED_BACK;
   }
 
-  /** Whether the transaction's connection is known to have nothing left to commit. */
+  /** Whether the transaction is known to have ended in the database, so that its connection has no uncommitted work. */
   boolean hasReleased() {
     return hibernate != null
         ? hibernate.hasEnded()
@@ -146,8 +139,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Runs the starter's own statements, which the {@link RouteGuard} must not mistake for statements
-   * of the application.
+   * Runs the Spring Boot starter's own statements, such as those that write an event. The {@link RouteGuard}, which checks the database that a routing data source selects for the application's statements, must not mistake them for statements of the application.
    */
   void runOwn(Runnable statements) {
     if (route == null) {
@@ -163,8 +155,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
         && TransactionSynchronizationManager.getResource(guarded) instanceof ConnectionHolder holder
         && owns(holder)) {
       try {
-        // Creating a statement triggers the StatementHook, which makes the TransactionGuard set
-        // the mark by which it detects a rollback.
+        // Create an unused statement, so that the TransactionGuard sets its mark now. The mark, such as a savepoint, lets the guard detect that the database has ended the transaction. A StatementHook calls the guard whenever a statement is created.
         holder.getConnection().createStatement().close();
       } catch (SQLException unavailable) {
         // Ignore the failure. Spring is about to create a savepoint on this connection, which fails
@@ -174,9 +165,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Marks the transaction for rollback because an event is missing. It joins the transaction as a
-   * participant, like an inner {@code @Transactional} method, and sets the flag there, so that the
-   * commit throws. If the flag were set on the status of the code that began the transaction,
+   * Marks the transaction for rollback because one of its events could not be written. This method joins the transaction as a participant, and sets the rollback-only flag on the participant's status, so that the commit throws. If the flag were set on the status of the code that began the transaction,
    * Spring would roll back without an exception.
    */
   void setRollbackOnly() {
@@ -217,8 +206,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   void beforeManagerCommits() {
     flushing = true;
     isPastLastCheck = hibernate == null;
-    // With Hibernate, if a TransactionGuard watches the statements, leave the check until after the
-    // flush. The guard can verify only once that the database has not ended the transaction.
+    // Run the check now, unless Hibernate has yet to flush and a TransactionGuard is in use. That guard verifies that the database has not ended the transaction early. It can do so only once, so its check has to come after the statements of the flush. If an event is already known to be missing, run the check now in any case.
     if (hibernate == null || guarded == null || lacksEvent) {
       check();
     }
@@ -231,16 +219,14 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
    */
   private void check() {
     try {
-      if (lacksEvent
-          && execution
-              .isRollbackOnly()) { // Test both, because a rollback to a savepoint clears the
-        // rollback-only flag, and the transaction may then commit.
+      // A missing event prevents the commit only while the rollback-only flag is still set. A
+      // rollback to a savepoint clears that flag, and the transaction is then allowed to commit.
+      if (lacksEvent && execution.isRollbackOnly()) {
         throw TransactionGuard.missingEvent();
       }
       lastCheck.run();
     } catch (UnexpectedRollbackException e) {
-      // Throw another type, and keep this exception for reportRefusal. On an
-      // UnexpectedRollbackException, Spring would assume that the transaction is already rolled
+      // Throw an IllegalStateException instead, and keep this exception so that reportRefusal can throw it after the rollback. If an UnexpectedRollbackException were thrown here, Spring would assume that the transaction is already rolled
       // back, and Spring's cleanup would then commit it.
       refusal = e;
       throw new IllegalStateException(e.getMessage());
@@ -251,8 +237,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Throws the {@link UnexpectedRollbackException} of a refused commit, now that the transaction
-   * has been rolled back.
+   * If the last check has refused the commit, throws the {@link UnexpectedRollbackException} that {@link #check} has kept. Call this method after the transaction has been rolled back.
    */
   void reportRefusal() {
     if (refusal != null) {
@@ -261,8 +246,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Adds an action that runs after the commit. Equal actions are counted, so repeats take no
-   * further memory.
+   * Adds an action that runs after the commit. Equal actions are stored once with a count, so that adding the same action again takes no further memory.
    */
   void onCommit(Runnable action) {
     afterCommit.merge(action, 1, Integer::sum);
@@ -286,8 +270,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Discards the actions and locks that were added after the savepoint. The events of a NESTED
-   * transaction that rolls back are never committed, and its locks are released.
+   * Forgets the after-commit actions and the aggregate locks that were added after the savepoint. Spring rolls back to a savepoint when a NESTED transaction fails. The events of that transaction are then never committed, and the database releases its locks.
    */
   @Override
   public void savepointRollback(Object savepoint) {
@@ -299,9 +282,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   }
 
   /**
-   * Notes that Spring is really completing the transaction, and whether a participant has failed.
-   * If a BEFORE_COMMIT callback throws UnexpectedRollbackException, Spring skips this method, and
-   * reports a rollback that it has not performed.
+   * Notes that Spring is about to commit or roll back, and whether a participant has failed. The status in {@link #afterCompletion} does not prove that the transaction has ended. If a BEFORE_COMMIT callback throws UnexpectedRollbackException, Spring reports a rollback that it has not performed. Spring skips this method in that case.
    */
   @Override
   public void beforeCompletion() {
@@ -315,7 +296,7 @@ final class Tracked implements TransactionSynchronization, PriorityOrdered {
   public void afterCommit() {
     outcome = STATUS_COMMITTED;
     if (lacksEvent && hibernate != null && hibernate.hasRolledBack) {
-      // Spring missed the rollback-only flag, and Hibernate rolled back silently
+      // Spring reports a commit, because it did not notice the rollback-only flag. Hibernate noticed the flag, and rolled back without an exception. Throw, so that the caller learns of the rollback.
       throw TransactionGuard.missingEvent();
     }
     if (wakeUp != null && !afterCommit.isEmpty()) {

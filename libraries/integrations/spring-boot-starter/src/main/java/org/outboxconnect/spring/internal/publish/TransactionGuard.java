@@ -9,9 +9,7 @@ import org.outboxconnect.sql.internal.Sql;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
- * Keeps a transaction from committing after the database or the writer has rolled it back. On
- * databases other than PostgreSQL, the statements that follow a caught deadlock begin a new
- * transaction, in which the event would commit without the earlier changes. To detect that, the
+ * Keeps a Spring transaction from committing after the database has rolled it back, or after the writer has rolled it back because an event could not be written. On databases other than PostgreSQL, a deadlock rolls the transaction back. If the application catches that error, its next statements begin a new transaction. An event would then commit without the earlier changes. To detect that, the
  * guard sets a <i>mark</i>, such as a savepoint, which disappears when the transaction ends. The
  * mark has to be set before the transaction's first statement.
  */
@@ -20,7 +18,7 @@ final class TransactionGuard {
   private @Nullable TransactionMark mark;
   private boolean hasFailed;
 
-  /** Sets the mark unless it is set. Throws only if the connection cannot be opened. */
+  /** Sets the mark, unless it has already been set. Throws only if the connection cannot be opened. */
   void mark(Connection connection) throws SQLException {
     if (mark != null) {
       return;
@@ -29,8 +27,7 @@ final class TransactionGuard {
     try {
       mark = sql.isPresent() ? sql.get().dialect().markTransaction(connection) : () -> true;
     } catch (SQLException | RuntimeException e) {
-      // A mark that is never intact fails the commit, but only in a transaction that
-      // publishes, because the others do not check the mark.
+      // The mark could not be set. Instead of throwing, use a mark that always reports that the transaction has ended. That fails the commit only if the transaction publishes an event or writes to the inbox, because other transactions never check the mark.
       mark = () -> false;
     }
   }
@@ -50,7 +47,9 @@ final class TransactionGuard {
       throw new UnexpectedRollbackException(
           "The transaction cannot commit, because a deadlock or a DDL statement has ended it early. A deadlock has undone what preceded it; DDL has committed that, including events. [Hint: let a deadlock end the transaction, and retry it as a whole; run DDL outside it]");
     }
-    mark = () -> true; // the check has removed the mark, so later checks must pass without it
+    // Checking the mark can remove it, because the check releases the savepoint. Replace the mark,
+    // so that a second call of this method does not mistake that for an ended transaction.
+    mark = () -> true;
   }
 
   static UnexpectedRollbackException missingEvent() {

@@ -39,9 +39,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Starts the relay now, unless it has been started before. This is needed if the application,
-   * while it is still starting, publishes an event that names its own topic. The relay has to
-   * register its list of such topics with the outbox before that event is written.
+   * Starts the relay now, unless it has been started before. This is needed if the application, while it is still starting, publishes an event that names its topic explicitly. The outbox accepts only the explicit topics that are registered with it. The relay registers its list of those topics when it starts, so it has to start before that event is written.
    */
   public void startEarly() {
     if (!hasStarted.get() && !hasStarted.getAndSet(true)) {
@@ -50,8 +48,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Keeps the relay running until this bean is destroyed. It is called when the application closes,
-   * because other beans can send until they are destroyed.
+   * Makes {@link #stop} do nothing, so that the relay runs until this bean is destroyed. {@link ShutdownOrder} calls this method when the application closes. Spring stops lifecycle beans before it destroys any bean, but other beans can send events until they are destroyed.
    */
   void runUntilDestroyed() {
     isClosing = true;
@@ -99,7 +96,7 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
     return Optional.ofNullable(relay).map(OutboxRelay::health);
   }
 
-  /** Why a relay does not publish; null if it does. */
+  /** Returns the reason why a relay cannot publish events, or null if the relay is healthy. */
   public static @Nullable String problemOf(RelayHealth health) {
     return health.isRunning()
         ? health.problem()
@@ -107,17 +104,14 @@ public final class ManagedRelay implements SmartLifecycle, DisposableBean {
   }
 
   /**
-   * Returns the action that notes this connection's database and wakes its tenant's relay. An
-   * application with a database for each tenant can run a relay for each of them (see {@link
-   * TenantRelays}). Run the action after the commit of the transaction that has published on this
-   * connection.
+   * Returns an action to run after the commit of a transaction that has published events on this connection. An application with a database for each tenant can run a relay for each of those databases; see {@link TenantRelays}. The action notes that the connection's database has received events, and wakes that database's relay.
    */
   public Runnable afterCommitOn(Connection connection) throws SQLException {
     String database = TenantRelays.databaseOf(connection);
     return () -> tenants.ifPresent(relays -> relays.committedIn(database));
   }
 
-  /** Returns why events wait in databases other than the default one, by tenant. */
+  /** Returns the problems that keep events from being published, for the databases other than the application's default database. The map has one entry for each affected tenant. */
   public Map<String, String> tenantProblems() {
     return tenants.map(TenantRelays::problems).orElse(Map.of());
   }

@@ -27,7 +27,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
-/** Relays the outbox from inside the application, with {@code outbox.relay.enabled=true}. */
+/** Configures the embedded relay, which runs inside the application if {@code outbox.relay.enabled} is true. */
 @AutoConfiguration
 @EnableConfigurationProperties({
   OutboxProperties.class,
@@ -81,8 +81,7 @@ public final class RelayAutoConfiguration {
 
   private static OutboxRelay.Builder builder(
       OutboxProperties outbox, RelayProperties properties, ApplicationContext context) {
-    // Create the Migrations bean first, because it locates the outbox table and stores the
-    // table's name in the properties.
+    // Make Spring create the Migrations bean before the properties are read below. That bean locates the outbox table, and stores the table's name in the properties.
     context.getBeanProvider(Migrations.class).ifAvailable(applied -> {});
     OutboxRelay.Builder builder =
         OutboxRelay.builder()

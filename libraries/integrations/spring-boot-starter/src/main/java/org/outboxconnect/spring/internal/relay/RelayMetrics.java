@@ -11,7 +11,7 @@ import org.outboxconnect.relay.RelayListener;
 import org.outboxconnect.spring.internal.MeterNames;
 import org.springframework.beans.factory.BeanFactory;
 
-/** The relay's meters. Only an application with Micrometer loads this class. */
+/** Reports the embedded relay's activity as Micrometer metrics. Only an application with Micrometer loads this class. */
 final class RelayMetrics implements RelayListener {
 
   private final Counter sent;
@@ -29,9 +29,9 @@ final class RelayMetrics implements RelayListener {
     sessions = registry.counter(MeterNames.of("outbox.relay.sessions.opened", registry));
     polls = registry.timer(MeterNames.of("outbox.relay.polls", registry));
     String buckets = MeterNames.of("outbox.relay.buckets", registry);
-    if (registry.find(buckets).gauge()
-        == null) { // Register the gauge only once. It already exists if this is a tenant's
-      // additional relay, or if the relay has been restarted.
+    // Register the gauge only once. It already exists if the relay has been restarted, or if this
+    // is one of the additional relays that TenantRelays starts for the databases of tenants.
+    if (registry.find(buckets).gauge() == null) {
       Gauge.builder(buckets, relay, each -> each.health().map(RelayHealth::buckets).orElse(0))
           .register(registry);
     }

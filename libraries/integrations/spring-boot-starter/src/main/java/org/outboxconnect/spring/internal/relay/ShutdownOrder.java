@@ -17,22 +17,19 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.util.ClassUtils;
 
 /**
- * Makes Spring destroy the beans that can send first, then the outbox, then the relay, and the
- * database last. A bean that sends with a {@code KafkaTemplate} needs all of these, but Spring sees
- * only its dependency on the template.
+ * Sets the order in which Spring destroys beans at shutdown. The <i>senders</i>, which are the beans that can send Kafka records, are destroyed first. The outbox follows, then the relay, and the database's beans come last. A sender that uses a {@code KafkaTemplate} needs all of these beans, but Spring sees only the sender's dependency on the template.
  */
 public final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
 
   /**
-   * The name on which each bean that can send must be registered as a dependent. No bean has this
-   * name.
+   * A placeholder bean name under which the senders are collected. No bean has this name. Each sender must be registered as a dependent of this name with {@code registerDependentBean}.
    */
   public static final String SENDERS = "outboxSenders";
 
   static final String NAME = "outboxShutdownOrder";
 
   /**
-   * The bean types in layers, each of which needs the earlier ones and is destroyed before them.
+   * The bean types, grouped into layers. The beans of each layer need the beans of the earlier layers, and are therefore destroyed before them.
    */
   private static final List<List<String>> LAYERS =
       List.of(
@@ -63,7 +60,7 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
   }
 
   /**
-   * Registers the dependencies when the context closes. Doing so earlier could affect the start.
+   * Registers the dependencies between the beans, from which Spring derives the order of destruction. This happens only when the context closes, because registering them earlier could affect the application's startup.
    */
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
@@ -72,13 +69,13 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
     }
     ConfigurableListableBeanFactory beans = context.getBeanFactory();
     String[] senders = beans.getDependentBeans(SENDERS);
-    if (senders.length > 0) { // senders are registered only if outbox.kafka.topics lists topics
+    // Senders are registered only if outbox.kafka.topics lists topics.
+    if (senders.length > 0) {
       List<String> created = List.of(beans.getSingletonNames());
       Stream.concat(
               Stream.of(senders), Stream.concat(namesOf(EXECUTOR), withDestroyCallbacks(beans)))
-          .sorted(
-              Comparator.<String>comparingInt(created::indexOf)
-                  .reversed()) // keeps Spring's own order of destruction, newest bean first
+          // Sort the newest bean first, which is Spring's usual order of destruction.
+          .sorted(Comparator.<String>comparingInt(created::indexOf).reversed())
           .forEach(name -> beans.registerDependentBean(BeanNames.of(NAME, beans), name));
     }
     List<String> needed = List.of();
@@ -93,8 +90,7 @@ public final class ShutdownOrder implements ApplicationListener<ContextClosedEve
 
   /**
    * Returns the beans with destroy callbacks. They count as senders, because such a callback can
-   * look up a template and send. It omits the beans that the outbox needs, such as a database
-   * tunnel.
+   * look up a template and send. The result omits the beans that the outbox itself depends on, such as a bean that opens a network tunnel to the database.
    */
   private Stream<String> withDestroyCallbacks(ConfigurableListableBeanFactory beans) {
     Set<String> needed = new HashSet<>();

@@ -31,8 +31,7 @@ import org.outboxconnect.spring.internal.DataSources;
 import org.outboxconnect.sql.internal.Sql;
 
 /**
- * Runs a relay for each <i>tenant</i>, which is a target of a routing data source other than the
- * one that the application's own relay reads. It also reports every database that has received
+ * Runs a relay for each <i>tenant</i> of an application that has a routing data source, or <i>router</i>. A tenant is one of the router's target data sources. The target that the application's own relay already reads does not count as a tenant. This class also reports every database that has received
  * events but has no relay. Thread-safe.
  */
 final class TenantRelays {
@@ -51,8 +50,7 @@ final class TenantRelays {
 
   /**
    * The databases that had already received events ({@link #written}) when the last search for new
-   * tenants began. Only these are reported as having no relay, because the next search may still
-   * start a relay for the others.
+   * tenants began. Only these databases can be reported as having no relay. For a database that received its first events later, the next search may still start a relay.
    */
   private volatile Set<String> reviewed = Set.of();
 
@@ -60,8 +58,7 @@ final class TenantRelays {
   private volatile boolean isClosed;
 
   /**
-   * One target of the router, with its relay or the problem that prevents one. A read replica has
-   * neither.
+   * One target of the router, with either its relay or the problem that keeps the relay from starting. A read replica needs no relay, so both fields are null for it.
    */
   private record Tenant(
       String key,
@@ -83,8 +80,7 @@ final class TenantRelays {
   }
 
   /**
-   * Identifies a connection's database by its URL without parameters and login, followed by the
-   * catalog if the URL does not end with it.
+   * Returns a string that identifies a connection's database. It is the JDBC URL without parameters and credentials. The connection's catalog is appended, unless the URL already ends with that catalog.
    */
   static String databaseOf(Connection connection) throws SQLException {
     String url =
@@ -191,7 +187,7 @@ final class TenantRelays {
         .contains(true);
   }
 
-  /** Returns why events wait, by tenant, or by database if the database belongs to no tenant. */
+  /** Returns the problems that keep events from being published. The map's key is the tenant's key in the router. For a database that belongs to no tenant, the key is the result of {@link #databaseOf}. */
   Map<String, String> problems() {
     Map<String, String> problems = new TreeMap<>();
     if (primaryDatabase != null) {
@@ -242,9 +238,9 @@ final class TenantRelays {
   void closeWith(OutboxRelay application) {
     List<CompletableFuture<Void>> closing = new ArrayList<>(List.of(closeAsync(application)));
     try {
-      if (!reviewed.containsAll(
-          written)) { // Search for tenants once more, because a tenant that has just received its
-        // first events may have no relay yet.
+      if (!reviewed.containsAll(written)) {
+        // Search for tenants once more, because a tenant that has just received its first events
+        // may have no relay yet.
         thread.submit(this::refresh).get(LAST_SEARCH_SECONDS, TimeUnit.SECONDS);
       }
     } catch (ExecutionException | TimeoutException e) {
