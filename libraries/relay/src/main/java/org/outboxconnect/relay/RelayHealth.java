@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param isRunning false once the relay is closed, or its thread has died
  * @param buckets how many of the 64 buckets this instance relays. If other relays hold all buckets,
  *     this is 0, which is not reported as a problem.
- * @param problem why events are waiting, without payloads or secrets; null if nothing is known
+ * @param problem why events are waiting, without payloads or secrets; null if no problem is known
  */
 public record RelayHealth(
     String instance, boolean isRunning, int buckets, @Nullable String problem) {}

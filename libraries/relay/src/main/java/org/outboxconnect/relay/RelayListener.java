@@ -3,12 +3,11 @@ package org.outboxconnect.relay;
 import java.time.Duration;
 
 /**
- * Is notified of a relay's activity, for metrics. The relay's thread calls it, so it must not
- * block. An exception is logged, and does not affect delivery.
+ * Receives notifications of a relay's activity, so that an application can record metrics. The relay's thread calls the listener, so its methods must not block. If a method throws an exception, the relay logs it, and delivery is not affected.
  */
 public interface RelayListener {
 
-  /** Events were passed to the producer, including retries. */
+  /** This many events were passed to the Kafka producer. The number includes retries. */
   default void onSent(int events) {}
 
   /** Kafka has acknowledged an event. */
@@ -25,6 +24,6 @@ public interface RelayListener {
    */
   default void onSessionOpened() {}
 
-  /** The outbox was polled. */
+  /** The outbox was polled, and the query took the given time. */
   default void onQuery(Duration time) {}
 }

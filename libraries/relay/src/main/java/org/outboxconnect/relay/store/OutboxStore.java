@@ -8,19 +8,19 @@ import java.util.Optional;
  */
 public interface OutboxStore extends AutoCloseable {
 
-  /** Checks the outbox, registers the relay, and opens a session that owns no bucket yet. */
+  /** Checks the outbox, registers the relay, and opens a {@link StoreSession}, through which the relay acquires buckets and reads their events. The new session owns no bucket yet. */
   StoreSession open() throws StoreException;
 
   /** Counts a publish error for the outbox's status. It must not block. */
   void countError(String cause);
 
-  /** Stores the errors that were counted, or keeps them for the next call. It may block. */
+  /** Writes the errors that {@link #countError} has counted to the database. If that fails, the counts are kept for the next call. This method may block. */
   void writeErrors();
 
   /**
    * Stores a message that the other processes of the same connector can read with {@link
    * #lastPost}. It replaces the previous message. A Connect task asks its connector for a restart
-   * in this way. By default, the message is dropped.
+   * in this way. The default implementation discards the message.
    */
   default void post(String message) throws StoreException {}
 

@@ -4,7 +4,7 @@ import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a store. {@link java.util.ServiceLoader} finds the providers. */
+/** Creates the {@link OutboxStore} for one kind of database. The relay finds the providers with {@link java.util.ServiceLoader}. */
 public interface StoreProvider {
 
   /**
@@ -21,8 +21,7 @@ public interface StoreProvider {
       StoreSettings settings);
 
   /**
-   * The store behind an application's data source; empty if its database is not this store's. It
-   * may connect to find out.
+   * Returns the store for an application's data source; empty if this provider does not support the data source's kind of database. The provider may open a connection to find out.
    */
   default Optional<OutboxStore> forDataSource(
       DataSource dataSource, String instance, StoreSettings settings) throws StoreException {

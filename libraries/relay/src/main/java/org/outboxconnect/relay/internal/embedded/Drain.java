@@ -20,9 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks a closing relay while it publishes the events that were committed before the close, and
- * reports those that it leaves unpublished. Reading ends as soon as one read reaches the end of the
- * outbox, so other writers cannot prolong this phase, the <i>drain</i>. A <i>session</i> is the
+ * Tracks the <i>drain</i>, which is the phase in which a closing relay publishes the events that were committed before the close. This class also reports the events that the relay leaves unpublished. The relay stops reading as soon as one read reaches the end of the outbox, so writers that keep adding events cannot prolong the drain. A <i>session</i> is the
  * relay's access to the outbox ({@link StoreSession}), and a <i>peer</i> is another live relay of
  * the same outbox.
  */
@@ -64,14 +62,12 @@ final class Drain {
 
   private @Nullable Object call(StoreSession target, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    // Checked before the call, because a read that began before the drain can miss the last
-    // commit.
+    // Note before the call whether the drain has begun. A read that began before the drain can miss the last commit, so such a read does not prove that all events have been read.
     boolean isDraining = hasBegun;
     if (isDraining && method.getName().equals("awaitCommit")) {
       return true;
     } else if (method.getName().equals("rescan")) {
-      // A rescan makes the reads consider all unpublished events again, such as those whose sends
-      // were cancelled, so there may be more to read.
+      // A rescan makes the next reads consider all unpublished events again, including those whose sends were cancelled. So there may be more to read, even if a read has reached the end.
       hasReadAll = false;
     }
     try {
@@ -126,8 +122,7 @@ final class Drain {
   }
 
   /**
-   * Makes the next read query the database. Without this call, a store that seems idle may skip
-   * reads until the database notifies it of the last commit.
+   * Makes the next read query the database. Some session implementations skip their queries while the outbox seems idle. Without this call, such a session could miss the last commit until the database has notified it of that commit.
    */
   void expectEvents() {
     hasReadAll = false;
@@ -141,10 +136,7 @@ final class Drain {
   }
 
   /**
-   * Whether another relay would publish the remaining events. An embedded relay declares its Kafka
-   * cluster once it is connected, so a peer without a cluster normally cannot reach Kafka, and does
-   * not count. A Connect task, however, never declares a cluster. If no peer has declared one and
-   * this relay does not get all buckets, the peer is taken for such a task, and counts.
+   * Whether another relay would publish the remaining events. Once an embedded relay is connected to Kafka, it declares to its peers which cluster it uses (see {@link Destination}). A peer that has declared no cluster therefore normally cannot reach Kafka, and is ignored. The exception is a Kafka Connect task, which never declares a cluster. So if no peer has declared a cluster, and this relay has not been able to acquire all buckets, this method assumes that the peer is a Connect task, and returns true.
    */
   boolean hasPeer() throws StoreException {
     Map<Integer, String> peers = session == null ? Map.of() : session.destinations();
@@ -161,8 +153,7 @@ final class Drain {
   }
 
   /**
-   * Whether a live peer takes over the remaining events. Call it after this relay has closed its
-   * session, so that two relays that stop at once cannot rely on each other.
+   * Whether a live peer takes over the remaining events. Call this method only after this relay has closed its session. If two relays that stop at the same time both checked with their sessions still open, each would leave the events to the other.
    */
   boolean handsOver(OutboxStore store) throws StoreException {
     session = null;

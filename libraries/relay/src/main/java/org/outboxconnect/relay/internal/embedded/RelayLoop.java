@@ -33,8 +33,7 @@ public final class RelayLoop implements AutoCloseable {
   private static final long RECONNECT_SECONDS = 1;
 
   /**
-   * The retry delay after a problem that needs an operator. It is longer than {@link
-   * #RECONNECT_SECONDS}, because each attempt may send duplicates of events.
+   * The retry delay after a problem that needs an operator. It is longer than {@link #RECONNECT_SECONDS}, the delay after a transient failure, because each retry may send some events to Kafka again.
    */
   private static final long RECHECK_SECONDS = 10;
 
@@ -76,7 +75,7 @@ public final class RelayLoop implements AutoCloseable {
     this.sender = new KafkaSender(kafka, settings::newTopic, store::countError, this.listener);
   }
 
-  /** Opens the first session on the caller's thread, so that a wrong setup fails the start. */
+  /** Starts the relay. The first database session is opened on the caller's thread, so that this method throws if the setup is wrong. A transient failure is only logged, and the relay's thread then retries. */
   public RelayLoop start() {
     try {
       open();
@@ -101,9 +100,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Declares the topics and the Kafka cluster to which this relay sends, and fails if another live
-   * relay sends the same outbox elsewhere. This method waits for a connection to Kafka only if
-   * another relay has declared a cluster, with which this relay's cluster must be compared.
+   * Declares to the outbox's other relays which topics and which Kafka cluster this relay sends to. Fails if another live relay sends the same outbox elsewhere. If another relay has declared a cluster, this method first waits for a connection to Kafka, because it needs this relay's cluster ID for the comparison. In every other case, it does not wait for Kafka.
    */
   private void requireAgreement(Destination destination) throws StoreException {
     try {
@@ -134,8 +131,7 @@ public final class RelayLoop implements AutoCloseable {
         try {
           pollOrWait();
         } catch (VirtualMachineError e) {
-          // Only note the error here. Handling it needs memory too and can fail, so the next
-          // iteration handles it, where a failure leads to another attempt.
+          // Only remember the error here. The recovery needs memory, so it can throw such an error too, and in this catch block that would end the thread. The next iteration therefore recovers inside the try block, where a failure only leads to another attempt.
           fatal = e;
           TimeUnit.SECONDS.sleep(RECONNECT_SECONDS);
         }
@@ -152,10 +148,13 @@ public final class RelayLoop implements AutoCloseable {
 
   private void stop() {
     try {
-      Thread.interrupted(); // clear the interrupt, or the producer would not close
+      // Clear the thread's interrupt flag, because an interrupted thread cannot close the producer.
+      Thread.interrupted();
       sender.close(); // Stop sending before another instance gets the buckets.
     } finally {
-      closeEngine(); // an open session would keep its buckets for as long as the JVM runs
+      // Close the database session even if closing the sender has failed. An open session would
+      // keep its buckets for as long as the JVM runs, so no other relay could take them.
+      closeEngine();
       reports.execute(store::writeErrors);
       reports.execute(store::close);
       reports.shutdown();
@@ -197,8 +196,7 @@ public final class RelayLoop implements AutoCloseable {
   }
 
   /**
-   * Reconnects to Kafka if the producer settings have changed. It also opens a new session, because
-   * events that are still in flight fail when the old producer is closed. The new session reads
+   * Reconnects to Kafka if the producer settings have changed. This method then also opens a new database session, because events that are still in flight fail when the old producer is closed. The new session reads
    * those events again.
    */
   private void followSettings() throws StoreException, InterruptedException {
@@ -229,7 +227,7 @@ public final class RelayLoop implements AutoCloseable {
     if (error != null) {
       sender.disconnect();
       closeEngine();
-      // Submitting a task also replaces the executor's thread, if the error has ended that thread.
+      // The error may have ended the thread of the executor "reports". Submitting a task makes the executor start a new thread.
       reports.execute(store::writeErrors);
       LOG.warn("Restarting the relay of {} after {}", store, error.toString());
       fatal = null;
@@ -243,8 +241,9 @@ public final class RelayLoop implements AutoCloseable {
       Engine current = engine;
       current = current == null ? open() : current;
       lacksKafka = !sender.connect();
-      if (lacksKafka) { // Do not poll, because polling acquires buckets, and an instance with wrong
-        // Kafka settings could not publish their events.
+      if (lacksKafka) {
+        // Do not poll without a connection to Kafka. Polling acquires buckets, and an instance with
+        // wrong Kafka settings would own those buckets without being able to publish their events.
         var unused = closed.await(KAFKA_RETRY_SECONDS, TimeUnit.SECONDS);
         return;
       }
@@ -281,7 +280,7 @@ public final class RelayLoop implements AutoCloseable {
     }
   }
 
-  /** Logs a failure unless it repeats the last one, and returns the seconds to wait. */
+  /** Logs a failure unless it repeats the last one, and returns the seconds to wait before the retry. */
   private long note(Throwable failure) {
     boolean isTransient =
         failure instanceof StoreException known && known.kind() == StoreException.Kind.TRANSIENT;

@@ -14,8 +14,7 @@ import org.outboxconnect.relay.store.EventRow;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * Decides which of the outbox rows that the {@link Engine} has read are sent, and acts on their
- * outcomes. An outcome is either Kafka's acknowledgement or a {@link Refusal}.
+ * Receives the outbox rows that the polling loop ({@link Engine}) has read, decides which of them to send, and acts on the outcome of each send. An outcome is either Kafka's acknowledgement or a {@link Refusal}.
  */
 final class Dispatch {
 
@@ -75,9 +74,7 @@ final class Dispatch {
   }
 
   /**
-   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. A row
-   * that has become invalid counts as passing, so that it is retried and {@link #send} parks it
-   * again, with the violated rule as the reason.
+   * Tests whether a parked row passes the connector's SMTs and converters, if there are any. The row is not sent to Kafka, so this test is unrelated to the probes that {@link #send} takes. A row that has become invalid counts as passing. The row is then retried, and {@link #send} parks it again, with the violated rule as the reason.
    */
   CompletableFuture<Boolean> probe(EventRow row) {
     boolean isValid =
@@ -115,8 +112,7 @@ final class Dispatch {
   }
 
   /**
-   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. The caller
-   * then has to request a rescan, which makes the next reads consider all unpublished events again.
+   * Acts on the outcomes that have arrived, and returns whether any send was cancelled. A send is cancelled if it was abandoned through no fault of its event. If the result is true, the caller has to request a rescan, which makes the next reads consider all unpublished events again.
    */
   boolean settle(long maxMillis) throws StoreException, InterruptedException {
     boolean anyRefused = false;
@@ -210,7 +206,7 @@ final class Dispatch {
         consequence);
   }
 
-  /** Withdraws all queued events from the sender. Only a rescan reads them again. */
+  /** Removes all events from the sender's queue without sending them. Normal reads may skip events that have been read before, so it takes a rescan to read these events again. */
   void withdrawAll() {
     withdraw(event -> true);
   }

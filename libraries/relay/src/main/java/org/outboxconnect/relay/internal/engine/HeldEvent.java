@@ -39,7 +39,7 @@ final class HeldEvent {
     nextAttemptNanos = time.nanos() + TimeUnit.SECONDS.toNanos(seconds);
   }
 
-  /** Takes back the last attempt, and makes the next one due. */
+  /** Removes the last attempt from the count, and makes the next attempt due at once. */
   void cancelAttempt() {
     attempts = Math.max(0, attempts - 1);
     nextAttemptNanos = time.nanos();
@@ -54,9 +54,7 @@ final class HeldEvent {
   }
 
   /**
-   * Counts a failed automatic retry. If {@code why} again names a failure in an SMT or a converter,
-   * the event keeps its original reason, because {@link #failedRetries} needs that reason to tell
-   * how many of the attempts were retries.
+   * Counts a failed automatic retry of a parked event. The relay makes such retries if the event was parked for a failure in an SMT or a converter. If {@code why} again names such a failure, the event keeps its original reason. {@link #failedRetries} needs that reason to calculate how many of the attempts were retries.
    */
   void countFailedRetry(String why) {
     attempts++;
@@ -73,8 +71,7 @@ final class HeldEvent {
 
   /**
    * The number of attempts that is stored when the event is parked for a failure in an SMT or a
-   * converter. A failure that the connector could reproduce parks the event after one attempt. Any
-   * other failure parks it after all attempts. When a relay later loads the parked event, it
+   * converter. If the connector could reproduce the failure, it parks the event after one attempt. If it could not, the reason is {@link Refusal#UNKNOWN_IN_CHAIN}, and the event is parked after {@code maxAttempts} attempts. When a relay later loads the parked event, it
    * subtracts this number from the stored attempts to count the automatic retries.
    */
   private int attemptsBeforeParking(int maxAttempts) {

@@ -31,14 +31,12 @@ import org.slf4j.LoggerFactory;
  * Tracks the events that cannot be published, and the aggregates whose later events wait for them.
  * In this class, a <i>held</i> event is an event that has failed, and is either being retried or
  * parked. To <i>probe</i> a parked event is to run it through the SMTs and converters without
- * sending it (see {@link ParkedRetries}). The store records each attempt before it is made, so that
- * a crash does not reset the count.
+ * sending it (see {@link ParkedRetries}). Each attempt to send a held event is recorded in the database before it is made, so that a crash does not reset the count of attempts.
  */
 public final class HeldEvents {
 
   /**
-   * The number of held events at which nothing new is read. So many failures point to a common
-   * cause, not to faults of the events.
+   * The relay stops reading new events once this many events are held. Such a large number of failures points to a common cause, rather than to faults of the individual events.
    */
   public static final int MAX_EVENTS = 10_000;
 
@@ -74,7 +72,7 @@ public final class HeldEvents {
     this.hasExplicitTopics = !settings.explicitTopics().entries().isEmpty();
   }
 
-  /** The held events, which a read has to exclude. */
+  /** Returns the held events. The query for new events has to exclude them. */
   Collection<Event> events() {
     return held.keySet();
   }
@@ -86,7 +84,7 @@ public final class HeldEvents {
     return taken;
   }
 
-  /** Whether an event has to wait for an earlier one of its aggregate. */
+  /** Whether the event has to wait, because an earlier event of its aggregate is held. */
   boolean holdsBack(Event event) {
     Long first = firstOfAggregate.get(event.aggregate());
     return first != null && event.position() > first;
@@ -101,9 +99,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Whether so many events are held that nothing new may be read. Reading continues up to the last
-   * held event, because an earlier {@link StoreSession} has already read that far, and the events
-   * before a held event have to be sent first.
+   * Whether so many events are held that nothing new may be read. The result stays false until the reads of the current {@link StoreSession} have reached the last held event. An earlier session has already read that far. The current session must read that far too, because a held event can be retried only after the events before it have been sent.
    */
   boolean isFull() {
     return held.size() >= MAX_EVENTS && session.hasReached(held.lastKey());
@@ -112,8 +108,7 @@ public final class HeldEvents {
   /**
    * Reloads the parked events from the store, to learn which of them operators have released for a
    * retry or discarded. It does so once a second while events are held, and less often if 100 or
-   * more are held. If a held event is gone, this method requests a rescan, which makes the next
-   * reads consider all unpublished events again, and so finds the events that have waited for it.
+   * more are held. If a held event has disappeared from the store, this method requests a rescan. A rescan makes the next reads consider all unpublished events again, so they find the events that have waited behind the held event.
    *
    * @param now whether to reload at once, even if no event is held or the interval has not passed
    */
@@ -140,10 +135,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Converts a stored entry into a held event. An event that was parked because of its payload, or
-   * because it names a topic that is not allowed, may be checked again: during a rolling
-   * deployment, the relay that parked it may have had a shorter list of allowed topics, or may have
-   * run a version that has no such list.
+   * Converts a stored entry into a held event. If this relay has a list of topics that events may name, it retries two kinds of parked events: those that were parked because their topic was not on the list, and those that were parked because of their payload. Such an event may be valid for this relay. During a rolling deployment, the relay that parked it may have had a shorter list, or may have run a version that has no such list.
    */
   private HeldEvent heldAs(Parked parked) {
     boolean mayPassNow =
@@ -195,7 +187,7 @@ public final class HeldEvents {
 
   /**
    * Returns the held events that are to be sent again or probed now. If the settings make later
-   * events wait behind a held event, an event is due only after the earlier ones of its aggregate.
+   * events wait behind a held event, an event is due only once the earlier events of its aggregate have been published.
    */
   List<Event> due(InFlight inFlight, Outages outages) {
     Predicate<Event> hasTurn =
@@ -235,8 +227,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Counts an attempt for each row, and returns the rows to send. Parks those that have no attempt
-   * left.
+   * Counts an attempt for each row, and returns the rows to send. An event that has used up its attempts is parked instead of being returned.
    */
   List<EventRow> beginAttempts(List<EventRow> rows) throws StoreException {
     List<EventRow> begun = new ArrayList<>();
@@ -262,8 +253,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Records that an event was sent. If it is held, nothing is done with it until its outcome is
-   * known.
+   * Records that an event was sent. If the event is held, it is not retried again until Kafka has acknowledged or refused this send.
    */
   void sent(Event event) {
     HeldEvent one = held.get(event);
@@ -272,7 +262,7 @@ public final class HeldEvents {
     }
   }
 
-  /** Records that an event was withdrawn before it was sent. */
+  /** Records that an event was removed from the sender's queue before it was sent to Kafka. */
   void withdrawn(Event event) {
     HeldEvent one = held.get(event);
     if (one != null) {
@@ -280,7 +270,7 @@ public final class HeldEvents {
     }
   }
 
-  /** Takes back an event's attempt, which does not count because an outage prevented it. */
+  /** Removes an event's last attempt from its count. Call it if the attempt did not fail because of the event, for example because the whole topic was unavailable. */
   void interrupted(Event event) throws StoreException {
     HeldEvent one = held.get(event);
     withdrawn(event);
@@ -357,8 +347,7 @@ public final class HeldEvents {
   }
 
   /**
-   * Unparks the held events among these published ones, so that the events that have waited for
-   * them continue.
+   * Records that these events have been published. If any of them was held, this method removes its entry from the store, so that the later events of its aggregate can be sent.
    */
   void published(List<Event> events) throws StoreException {
     if (held.isEmpty()) {

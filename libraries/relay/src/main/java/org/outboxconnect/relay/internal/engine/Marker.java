@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks acknowledged events as published, which ends their time in flight.
+ * Marks events as published in the database, once Kafka has acknowledged them. An event counts as in flight from its send until it is marked.
  *
- * <p>The update takes longer than reading and sending the events, so during a backlog most of it
- * runs on a second connection, beside the relay's main connection, the {@link StoreSession}. The
+ * <p>Marking events takes longer than reading and sending them. During a backlog, most events are therefore marked in the background, on a second connection. The relay's main connection, which reads the events, is called the session ({@link StoreSession}). The
  * second connection does not have to own any buckets, because an acknowledged event counts as
  * published whoever owns its bucket. The session marks any events that the second connection fails
  * to mark.
@@ -33,8 +32,7 @@ public final class Marker implements AutoCloseable {
   public static final int BACKGROUND_MIN_EVENTS = 500;
 
   /**
-   * When events are marked in the background, the session still marks one in this many itself.
-   * Because the session also reads, that share keeps both connections equally busy.
+   * When events are marked in the background, the session still marks a part of them itself: their number divided by this value. The part is small because the session also reads the events, and it keeps both connections equally busy.
    */
   private static final int SESSION_SHARE = 5;
 
@@ -85,9 +83,9 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Marks the waiting events.
+   * Marks all acknowledged events as published, through the session.
    *
-   * @param mustCommit whether to commit synchronously even if nothing is marked
+   * @param mustCommit whether to commit synchronously even if there is no event to mark. Such a commit confirms that the rows that the session has read are durable
    */
   void mark(boolean mustCommit) throws StoreException {
     await();
@@ -101,9 +99,7 @@ public final class Marker implements AutoCloseable {
 
   /**
    * Marks the acknowledged events, and commits synchronously in the session. That commit confirms
-   * that the rows just read are durable, so that they may be sent. The acknowledged events may be
-   * marked in the background, but only if the unmarked events, which a crash would send again, stay
-   * within the in-flight limit.
+   * that the rows just read are durable, so that they may be sent. The acknowledged events may be marked in the background, but only if they and the next events together stay within the limit on events in flight. That limit bounds the duplicates after a crash, because every unmarked event is then sent again.
    *
    * @param nextEvents how many events are about to be sent
    */
@@ -129,17 +125,14 @@ public final class Marker implements AutoCloseable {
 
   /**
    * Whether the acknowledged events can be marked after the next batch is sent, instead of before.
-   * They can if few events wait to be marked, and the next batch stays within the in-flight limit.
+   * That is possible if few events wait to be marked, and the next batch stays within the in-flight limit.
    */
   boolean canFollow(int nextEvents) {
     return size() < BACKGROUND_MIN_EVENTS && inFlight.size() + nextEvents <= settings.maxInFlight();
   }
 
   /**
-   * Marks the acknowledged events, unless this method has just done so, in which case they are
-   * marked after a later read. Events that follow each other closely thus share a commit, which
-   * matters because each commit delays the next event. Marking is never deferred while there are
-   * {@link HeldEvents}, because marking such an event releases the events that wait behind it.
+   * Marks the acknowledged events, unless this method has done so within the last {@link #GROUP_NANOS}. In that case, the events are marked after a later read. Events that follow each other closely thus share a commit, which matters because each commit delays the next event. Marking is never deferred while any event is parked or being retried (see {@link HeldEvents}), because the later events of its aggregate wait until it is marked.
    */
   void markAfterSending() throws StoreException {
     if (time.nanos() - nextGroupNanos >= 0 || !held.events().isEmpty()) {
@@ -178,8 +171,7 @@ public final class Marker implements AutoCloseable {
   }
 
   /**
-   * Takes the acknowledged events for marking, and unparks any that are among the {@link
-   * HeldEvents}. If the session ends before the unparked events are marked, they are sent again
+   * Removes the acknowledged events from this object's list, and returns them for marking. If any of them was parked or being retried, this method also removes it from the {@link HeldEvents}. If the session ends before such events are marked, they are sent again
    * like any other event.
    */
   private List<Event> take() throws StoreException {

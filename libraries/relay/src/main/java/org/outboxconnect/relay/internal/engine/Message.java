@@ -14,8 +14,7 @@ import org.outboxconnect.records.internal.header.SendTimes;
  * An event that is ready to be sent.
  *
  * @param payload the payload as it is stored; {@code format} decodes it into the record's value
- * @param original the parts of the original Kafka record, such as its key and its own headers,
- *     which precede the relay's; null unless a Kafka producer has written the event
+ * @param original the parts of the Kafka record that an application has sent to the outbox through a Kafka producer, such as the record's key and headers. Those headers precede the headers that the relay adds. Null if the event was not written through a Kafka producer
  * @param timestampExpiry the time, in epoch milliseconds, after which the time of sending replaces
  *     the original record's timestamp; see {@link SendTimes#expiry}
  */
@@ -42,14 +41,13 @@ public record Message(
     return original == null ? null : original.partition();
   }
 
-  /** The record's timestamp; null stands for the time of sending. */
+  /** The record's timestamp; null lets the producer use the time of sending. */
   public @Nullable Long timestamp() {
     return original == null ? null : SendTimes.timestamp(original, timestampExpiry);
   }
 
   /**
-   * Passes the relay's headers to the action, in order. The last header of an event is {@code id},
-   * as with Debezium's outbox transform, EventRouter.
+   * Calls the action for each header that the relay adds, in order. A record that was written through a Kafka producer gets only the headers that identify its delivery, such as {@code eventId}. For any other event, the last header is {@code id}, which is where Debezium's outbox transform, EventRouter, puts that header.
    */
   public void forEachHeader(BiConsumer<String, String> action) {
     if (original != null) {

@@ -25,7 +25,7 @@ public final class Messages {
   private final SendTimes sendTimes;
   private final Outcomes outcomes;
 
-  /** Creates a converter whose messages report their results to {@code outcomes}. */
+  /** Creates a converter. When Kafka acknowledges or refuses one of its messages, the result is added to {@code outcomes}. */
   public Messages(RelaySettings settings, Outcomes outcomes) {
     this.rules = settings.rules();
     this.selection = settings.headers();
@@ -33,7 +33,7 @@ public final class Messages {
     this.outcomes = outcomes;
   }
 
-  /** Why a row cannot be sent; null if it can. */
+  /** Returns the validation rule that the row violates, or null if the row is valid and can be sent. */
   public @Nullable Violation violation(EventRow row) {
     return rules.brokenBy(new Columns(row), HeaderSet.formatOf(row.headers()), PriorHeaders.NONE);
   }

@@ -5,10 +5,10 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** The keys that Kafka assigns to partition {@code index} of {@code count}. */
+/** The partition number {@code index} of a topic that has {@code count} partitions. It stands for the set of record keys that Kafka's default partitioner assigns to that partition. */
 public record Partition(int index, int count) {
 
-  /** All keys of a topic. */
+  /** The whole topic, represented as a single partition that contains every key. */
   public static final Partition ALL = new Partition(0, 1);
 
   private static final int SEED = 0x9747b28c;

@@ -13,17 +13,15 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Causes;
 
 /**
- * Why a record was not published. Under Kafka Connect, the producer's error can be added after the
- * refusal was created (see {@link #explain}), so a refusal is complete only once the worker has
- * moved on to the next record.
+ * Describes why a record was not published. Under Kafka Connect, a refusal can be created before the producer's error is known, and {@link #explain} adds that error later. Such a refusal is complete only once the Connect worker has moved on to the next record. In the names of this class, the <i>chain</i> is the connector's SMTs and converters.
  */
 public final class Refusal {
 
-  /** The refusal of a record that was not at fault, and may be sent again at once. */
+  /** The refusal for a cancelled send. The record was not at fault, and may be sent again at once. */
   public static final Refusal CANCELLED = new Refusal(false);
 
   /**
-   * The stored reason of an event that failed in an SMT or a converter with an unknown exception.
+   * The reason that is stored with a parked event, if the event failed in an SMT or a converter and the exception is not known.
    */
   public static final String UNKNOWN_IN_CHAIN = "chain-failure";
 
@@ -39,7 +37,7 @@ public final class Refusal {
   /** What the relay does with the refused event. */
   public enum Consequence {
     /**
-     * The event waits with all others of its topic or partition. Such a refusal is called an
+     * The event and all other events of its topic or partition wait until Kafka accepts records there again. Such a refusal is called an
      * <i>outage</i>.
      */
     SUSPEND_TOPIC,
@@ -59,7 +57,7 @@ public final class Refusal {
   /**
    * Creates a refusal whose error is not known yet.
    *
-   * @param isOutageByDefault whether it counts as an outage while the producer's error is unknown
+   * @param isOutageByDefault whether the refusal counts as an outage of the whole topic for as long as the producer's error is unknown
    */
   public Refusal(boolean isOutageByDefault) {
     this(isOutageByDefault ? Consequence.SUSPEND_TOPIC : Consequence.COUNT_ATTEMPT, null, false);
@@ -77,15 +75,14 @@ public final class Refusal {
   }
 
   /**
-   * Creates a refusal for a record that is not sent, because of what Kafka reports about its topic.
+   * Creates a refusal for a record that the relay does not even try to send, because Kafka reports that the topic cannot accept records. For example, the topic may be missing.
    */
   public static Refusal ofTopic(String cause) {
     return new Refusal(Consequence.SUSPEND_TOPIC, cause, false);
   }
 
   /**
-   * Creates a refusal for a record that is not sent, because of what Kafka reports about its
-   * partition.
+   * Creates a refusal for a record that the relay does not even try to send, because Kafka reports that the record's partition is unavailable.
    */
   public static Refusal ofPartition(String cause, Partition partition) {
     Refusal refusal = ofTopic(cause);
@@ -95,9 +92,7 @@ public final class Refusal {
 
   /**
    * Whether the stored reason of a parked event stands for a failure in an SMT or a converter. Such
-   * a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons can
-   * be told apart: validation rules have names in lower case, and Kafka refuses a record only with
-   * one of a few known exceptions.
+   * a reason is either {@link #UNKNOWN_IN_CHAIN} or the name of an exception. The other reasons cannot be confused with these. The name of a validation rule is in lower case, and Kafka refuses an individual record only with one of the exceptions in {@link #ERRORS_OF_RECORD}.
    */
   static boolean isReasonInChain(String reason) {
     boolean isException = !reason.isEmpty() && Character.isUpperCase(reason.charAt(0));
@@ -113,14 +108,14 @@ public final class Refusal {
     return refusal;
   }
 
-  /** Creates a refusal for an error that implies nothing about the topic's other partitions. */
+  /** Creates a refusal for an error that concerns only the given partition. The topic's other partitions may still accept records. */
   public static Refusal of(Exception error, Partition partition) {
     Refusal refusal = of(error);
     refusal.partition = partition;
     return refusal;
   }
 
-  /** The part of the topic that an outage concerns. */
+  /** The partition that is affected if this refusal is an outage; {@link Partition#ALL} if the whole topic is affected. */
   public Partition partition() {
     return partition;
   }
@@ -163,8 +158,7 @@ public final class Refusal {
   }
 
   /**
-   * Describes the cause for messages. It names only the error's class, because a broker's validator
-   * can quote the record.
+   * Describes the cause for a log or error message. The description names the error's class but omits its message, because a broker that validates records can quote the record in that message.
    */
   public String cause() {
     Exception known = error;
@@ -173,7 +167,7 @@ public final class Refusal {
         : missingClass(known).orElse(known.getClass().getSimpleName());
   }
 
-  /** Says what to add to the class path, if that is why Kafka's client has failed. */
+  /** If Kafka's client has failed because a class is missing, returns a text that names the class and the remedy. The result is empty for any other error. */
   public static Optional<String> missingClass(Exception error) {
     return Causes.of(error, ClassNotFoundException.class)
         .findFirst()

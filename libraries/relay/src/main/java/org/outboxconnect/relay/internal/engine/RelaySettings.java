@@ -17,8 +17,7 @@ import org.outboxconnect.records.internal.header.SendTimes;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * The settings of the polling {@link Engine}. Its two <i>hosts</i>, the polling connector and the
- * embedded relay, accept them under the same keys.
+ * The settings of the {@link Engine}, which is the loop that polls an outbox and publishes its events. The engine runs in one of two <i>hosts</i>: the polling connector or the embedded relay. Both hosts accept these settings under the same keys.
  */
 public class RelaySettings extends AbstractConfig {
 
@@ -83,7 +82,7 @@ public class RelaySettings extends AbstractConfig {
    */
   private static final String QUARANTINE_TOPIC = "outbox.quarantine";
 
-  /** Adds the engine's keys to a host's definition. */
+  /** Adds the definitions of the engine's settings to a host's {@link ConfigDef}. */
   public static ConfigDef addTo(ConfigDef host) {
     return SendTimes.addTo(HeaderSelection.addTo(RuleSettings.addTo(parkingIn(readingIn(host)))));
   }
@@ -194,9 +193,10 @@ public class RelaySettings extends AbstractConfig {
             "Attempts");
   }
 
-  /** Parses the values of a definition that {@link #addTo} has completed. */
+  /** Parses the values. The definition must include the settings that {@link #addTo} adds. */
   public RelaySettings(ConfigDef definition, Map<String, String> values) {
-    super(definition, values, false); // Pass doLog=false, so that not every task logs all settings.
+    // The last argument, doLog, is false. If it were true, every task would log all settings.
+    super(definition, values, false);
   }
 
   /** The name of the outbox table, exactly as it is configured. */
@@ -216,7 +216,7 @@ public class RelaySettings extends AbstractConfig {
         explicitTopics().entries());
   }
 
-  /** The topics that an event may name. */
+  /** The topics that an event may name as its destination, instead of having its topic derived from its aggregate type. */
   public ExplicitTopics explicitTopics() {
     return RuleSettings.explicitTopics(this);
   }
@@ -225,8 +225,7 @@ public class RelaySettings extends AbstractConfig {
    * Whether one relay should own all buckets. This applies only to a host that normally divides the
    * buckets among the running relays.
    *
-   * @param keepsOrder whether this store returns the events of different aggregates in order if one
-   *     relay owns all buckets
+   * @param keepsOrder whether the store returns even the events of different aggregates in order, provided that one relay owns all buckets
    */
   protected boolean wantsOneOwner(boolean keepsOrder) {
     return false;
@@ -254,7 +253,7 @@ public class RelaySettings extends AbstractConfig {
     return getBoolean(NOTIFY_CONFIG);
   }
 
-  /** Whether later events of an aggregate wait for one that can't be published. */
+  /** Whether later events of an aggregate wait behind an event that cannot be published. */
   boolean laterEventsWait() {
     return getString(POLICY_CONFIG).equals(WAIT);
   }

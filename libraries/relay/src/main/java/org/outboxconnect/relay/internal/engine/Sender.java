@@ -7,8 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.relay.store.Event;
 
 /**
- * Passes the messages of the polling {@link Engine} to Kafka. The engine's <i>host</i>, which is a
- * Connect task or the embedded relay, implements it. Only the engine's thread calls it.
+ * Sends messages to Kafka for the {@link Engine}, which is the loop that polls the outbox. The engine runs in a <i>host</i>, which is a Connect task or the embedded relay, and each host implements this interface. Only the engine's thread calls its methods.
  */
 public interface Sender {
 
@@ -22,8 +21,7 @@ public interface Sender {
 
   /**
    * Sends messages in this order, now or later, and reports the outcome of each through {@link
-   * Outcomes.Receipt#settle}. After a refusal, it must not send later messages of that aggregate
-   * until {@link #awaitReady} has returned.
+   * Outcomes.Receipt#settle}. After a message has been refused, the sender must not send later messages of the same aggregate until the next call of {@link #awaitReady} has returned. The engine can then withdraw those messages before they are sent out of order.
    */
   void add(List<Message> messages) throws InterruptedException;
 
@@ -36,16 +34,14 @@ public interface Sender {
   }
 
   /**
-   * Whether the host can publish binary payloads and tombstones. False if it would publish their
-   * stored text instead.
+   * Whether the host can publish binary payloads and tombstones. The result is false if the host would publish the text with which the outbox stores such a payload, instead of the bytes or the null value.
    */
   default boolean carriesBytes() {
     return true;
   }
 
   /**
-   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If
-   * not, the engine skips the event, and the sender is responsible for reporting that it was
+   * Whether to send this test event, which {@code outboxctl} has written to check the pipeline. If the result is false, the engine skips the event, and the sender is responsible for reporting that it was
    * skipped.
    */
   default boolean admitsTestEvent(Message message) throws InterruptedException {

@@ -15,8 +15,7 @@ import org.outboxconnect.relay.store.StoreSession;
 import org.outboxconnect.relay.store.StoreSettings;
 
 /**
- * Creates the {@link OutboxStore} for a database, with the provider on the class path that supports
- * it.
+ * Creates the {@link OutboxStore} for a database. This class asks each {@link StoreProvider} on the class path, and uses the first provider that supports the database.
  */
 public final class Stores {
 
@@ -28,7 +27,7 @@ public final class Stores {
   /**
    * Creates the store for a URL, without connecting.
    *
-   * @throws IllegalArgumentException if the URL is invalid, or has no store or driver
+   * @throws IllegalArgumentException if the URL is invalid, or if the class path has no provider or no driver for it
    */
   public static OutboxStore forUrl(
       String url,

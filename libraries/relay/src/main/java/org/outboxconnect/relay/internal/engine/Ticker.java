@@ -20,7 +20,7 @@ public interface Ticker {
     return millis;
   }
 
-  /** Lets this much time pass. */
+  /** Waits for this many milliseconds. A simulated clock advances its own time instead. */
   default void sleep(long millis) throws InterruptedException {
     long blocked = blockFor(millis);
     if (blocked > 0) {

@@ -17,7 +17,7 @@ import org.outboxconnect.relay.internal.engine.Refusal;
  */
 final class FailingTopics {
 
-  /** The events of one type that a topic, or one of its partitions, does not accept. */
+  /** An outage of a topic, or of one of its partitions, for the events of one aggregate type. */
   private record Outage(@Nullable String type, String topic, Partition partition) {
 
     boolean concerns(Receipt receipt) {
@@ -43,8 +43,7 @@ final class FailingTopics {
   }
 
   /**
-   * Whether the message goes to a failing topic or partition, and so is sent only to test whether
-   * the outage has ended.
+   * Whether the message goes to a failing topic or partition. The relay sends such a message only to test whether the outage has ended.
    */
   boolean contains(Receipt receipt) {
     return !causes.isEmpty()

@@ -69,7 +69,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   private volatile @Nullable String clientProblem = "Kafka has not answered yet";
 
   /**
-   * Checks the settings, and does not wait for the brokers.
+   * Creates the sender and validates the producer settings, without waiting for the brokers.
    *
    * @param errors is called with the description of each publish error, so that the error is
    *     counted
@@ -88,11 +88,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     try {
       settings.newProducer(batchBytes).close(Duration.ZERO);
     } catch (KafkaException e) {
-      if (!describe(e)
-          .contains(
-              "No resolvable")) { // An unresolvable host name is not treated as an invalid setting,
-        // because a broker's DNS name can vanish while the broker is
-        // down.
+      // Report the failure as an invalid setting, unless a host name could not be resolved. A
+      // broker's DNS name can vanish while the broker is down, so that setting may be correct.
+      if (!describe(e).contains("No resolvable")) {
         throw new IllegalArgumentException(describe(e));
       }
     }
@@ -115,7 +113,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return hasConnected;
   }
 
-  /** Whether the application's settings have changed since the last call. */
+  /** Whether the application's producer settings, such as its credentials, have changed since the last call. */
   public boolean hasNewSettings() {
     return settings.refresh();
   }
@@ -127,9 +125,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * Warns about each topic in the configured list of outbox topics that is missing or may not be
-   * written to. Nothing else would reveal a misspelled name in the list, because the application's
-   * sends to the real topic bypass the outbox and still arrive.
+   * Checks the configured list of topics whose records the application sends through the outbox. Warns about each listed topic that is missing, or that the relay may not write to. Nothing else would reveal a misspelled name in the list: the application's sends to the correctly spelled topic would bypass the outbox, and would still arrive.
    */
   public void warnAboutMissing(ExplicitTopics listed) throws InterruptedException {
     Set<String> literals = new HashSet<>(listed.entries());
@@ -167,9 +163,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
   }
 
   /**
-   * The cluster's ID. It is null while this sender is disconnected, because a relay that is
-   * stopping leaves its remaining events to a relay that has declared a cluster, and this relay
-   * could not publish them.
+   * Returns the cluster's ID, which this relay declares to the other relays of the outbox. The result is null while this sender is disconnected, even if the ID is known. A relay that is stopping leaves its remaining events to any relay that has declared a cluster, and a disconnected relay could not publish those events.
    */
   @Override
   public @Nullable String cluster() {
@@ -216,8 +210,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     }
     OrderedProducer current = producer;
     if (current != null && current.isBroken()) {
-      // Closing waits until the producer has cancelled all its messages. No event may be read again
-      // while a later event still awaits its cancellation.
+      // A broken producer cancels all its messages, and the relay then reads their events again. Close the producer first, because closing waits until every message has been cancelled. To keep the order, no event may be read again while a later event still awaits its cancellation.
       closeProducer();
       if (current.owesOutcomes()) {
         throw abandonSession();
@@ -245,8 +238,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Disconnects, and returns an exception that makes the relay close its database session and start
-   * again. If the session continued, the events without an outcome would stay in flight, and later
-   * events would arrive before them.
+   * again. This is needed when the producer has stopped reporting whether its sends succeeded. If the session continued, the events of those sends would stay in flight, and later events would arrive before them.
    */
   private IllegalStateException abandonSession() {
     disconnect();
@@ -295,15 +287,14 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
 
   /**
    * Sends the queued messages that fit the {@link SendWindow}, which limits the bytes in flight.
-   * Call it after a poll that found the sender ready.
+   * Call this method only after a poll of the outbox in which {@link #awaitReady} has returned true.
    */
   public void release() throws InterruptedException {
     OrderedProducer current = requireNonNull(producer);
     Map<String, Integer> partitions = new HashMap<>();
     hasRefused = false;
     int sent = 0;
-    // Stop as soon as a message is refused because of an outage, since each further message could
-    // block until its own timeout.
+    // Stop as soon as a message is refused because its topic or partition is unavailable (hasRefused). Each further send could block until its own timeout.
     while (!queue.isEmpty() && !hasRefused && current.hasRoom()) {
       Message message = queue.remove();
       try {
@@ -320,7 +311,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
         current.fail(
             message,
             e instanceof ExecutionException && e.getCause() instanceof Exception cause ? cause : e);
-        break; // the caller then withdraws the topic's other queued messages
+        // Stop sending. The polling loop acts on this failure first, and withdraws the topic's
+        // other messages from the queue.
+        break;
       }
     }
     if (sent > 0) {
@@ -336,10 +329,9 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     if (!existingTopics.contains(topic)) {
       try {
         cluster.admin().createIfMissing(newTopic.apply(topic));
-      } catch (
-          KafkaException
-              e) { // Wrap the exception, because OrderedProducer treats a plain KafkaException as a
-        // cancelled send instead of a failure.
+      } catch (KafkaException e) {
+        // Wrap the exception, because OrderedProducer treats a plain KafkaException as a cancelled
+        // send instead of a failure.
         throw new IllegalStateException(e);
       }
       existingTopics.add(topic);
@@ -351,7 +343,8 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     if (refusal == null) {
       cluster.answered();
     } else if (refusal.isOutage()) {
-      existingTopics.remove(receipt.topic()); // the topic may have been deleted
+      // The topic may have been deleted, so make the next send check again that it exists.
+      existingTopics.remove(receipt.topic());
       hasRefused = true;
     }
   }
@@ -371,7 +364,7 @@ public final class KafkaSender implements Sender, ExistingTopics.Source, AutoClo
     return cluster.admin().lacksPartition(topic, partition);
   }
 
-  /** Why Kafka does not take events; null if nothing is known. Thread-safe. */
+  /** Describes why Kafka does not accept events; null if no problem is known. Thread-safe. */
   public @Nullable String problem() {
     return failing.describe().orElse(clientProblem);
   }

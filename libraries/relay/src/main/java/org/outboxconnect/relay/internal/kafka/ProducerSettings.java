@@ -22,7 +22,7 @@ import org.outboxconnect.relay.internal.engine.Message;
 public final class ProducerSettings {
 
   /**
-   * Matches the keys of the settings that are dropped. They would change records or their
+   * Matches the keys of the application's settings that the relay ignores. These settings would change records or their
    * partitions, or put them into transactions.
    */
   private static final String DROPPED =
@@ -84,8 +84,7 @@ public final class ProducerSettings {
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
     settings.put("retries", Integer.MAX_VALUE);
-    // Allow only one request in flight. With more, a later batch could already be on the wire when
-    // an earlier one fails.
+    // Allow only one request in flight. With more, a later batch could already be on the wire when an earlier batch fails, and its events would arrive out of order.
     settings.put("max.in.flight.requests.per.connection", 1);
     settings.put("linger.ms", 0);
     settings.put("batch.size", batchBytes);

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists and creates topics with a producer's login. Only one thread may use it, but any thread may
+ * Lists and creates topics, through an admin client that has the same credentials as the producer. Only one thread may use it, but any thread may
  * close it.
  */
 public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
@@ -80,8 +80,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Whether Kafka confirms that the topic has no such partition. A cached partition count cannot
-   * prove that, because partitions can be added at any time.
+   * Whether Kafka confirms that the topic has no such partition. If the cached partition count does not include the partition, this method asks Kafka again, because partitions can be added at any time.
    */
   @Override
   public boolean lacksPartition(String topic, int partition) {
@@ -110,7 +109,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
         create(new NewTopic(topic, Optional.of(1), Optional.empty()));
       }
       long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
-      // Other brokers learn of a new topic a little later.
+      // Wait until the topic is listed. The broker that answers may learn of a new topic only a little after its creation.
       while (!names().contains(topic) && System.nanoTime() - deadline < 0) {
         TimeUnit.MILLISECONDS.sleep(100);
       }
@@ -178,7 +177,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
     }
   }
 
-  /** The cluster's ID, which also proves that the brokers answer and accept the login. */
+  /** Requests the cluster's ID. A successful result also proves that the brokers are reachable and accept the credentials. */
   KafkaFuture<String> cluster() {
     return admin()
         .describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MILLIS))
@@ -186,8 +185,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Creates a topic if it does not exist. It describes the topic first, because Kafka would deny
-   * the creation to a login that may only write.
+   * Creates a topic if it does not exist. This method first checks whether the topic exists, instead of simply trying to create it. If the producer may only write to the topic, Kafka would deny the attempt to create it, even if the topic exists.
    */
   void createIfMissing(NewTopic topic) throws ExecutionException, InterruptedException {
     try {
@@ -225,8 +223,7 @@ public final class TopicAdmin implements ExistingTopics.Source, AutoCloseable {
   }
 
   /**
-   * Waits for the result of a call, with a timeout. The client enforces its own timeout only while
-   * its thread lives.
+   * Waits for the result of a call, with a timeout. The admin client has a timeout of its own, but cannot enforce it if its background thread has died.
    */
   static <T> T await(KafkaFuture<T> call) throws ExecutionException, InterruptedException {
     try {

@@ -12,7 +12,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Kafka has told a producer's login about a topic.
+ * What Kafka has reported about a topic. The facts are requested with the producer's credentials, which this class calls the <i>login</i>, so they depend on the producer's ACLs.
  *
  * @param settings the topic's settings; null if the login may not read them
  */
@@ -21,7 +21,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /** The facts of a topic about which Kafka has not answered. */
   public static final TopicFacts UNKNOWN = new TopicFacts(Access.UNKNOWN, null);
 
-  /** Creates the facts of a topic that is treated as a single partition. */
+  /** Creates facts without details about partitions. The whole topic is treated as a single partition. */
   public TopicFacts(Access access, @Nullable Settings settings) {
     this(
         access,
@@ -32,15 +32,14 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /**
    * Derives the facts of a topic that the login may write to.
    *
-   * @param config null if the login may not read it
+   * @param config the topic's configuration; null if the login may not read it
    */
   static TopicFacts of(TopicDescription topic, @Nullable Config config) {
     Set<Integer> unavailable = new HashSet<>();
     Map<Integer, Integer> doubtful = new HashMap<>();
     for (TopicPartitionInfo partition : topic.partitions()) {
       int inSync = partition.isr().size();
-      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a
-      // partition can have too few only if one of its replicas is out of sync.
+      // Recent brokers cap min.insync.replicas at the partition's number of replicas, so a partition can have too few in-sync replicas only if at least one of its replicas is out of sync.
       boolean lacksReplica = inSync < partition.replicas().size();
       if (partition.leader() == null || partition.leader().id() < 0) {
         unavailable.add(partition.partition());
@@ -61,14 +60,14 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /**
    * The state of a topic's partitions.
    *
-   * @param unavailable those that have no leader, or too few in-sync replicas
+   * @param unavailable the indexes of the partitions that have no leader, or too few in-sync replicas
    * @param doubtful the number of in-sync replicas of each <i>doubtful</i> partition, by partition
    *     index. A partition is doubtful if one of its replicas is out of sync and the topic's
    *     settings cannot be read, so that it is unknown whether enough replicas remain.
    */
   public record Partitions(int count, Set<Integer> unavailable, Map<Integer, Integer> doubtful) {
 
-    /** The fewest in-sync replicas of a doubtful partition; 0 if none is doubtful. */
+    /** The lowest number of in-sync replicas among the doubtful partitions; 0 if no partition is doubtful. */
     public int fewestInSync() {
       return doubtful.values().stream().min(Integer::compare).orElse(0);
     }
@@ -96,7 +95,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
   /**
    * The settings by which a broker validates appended records.
    *
-   * @param maxBytes the largest batch, which must also fit into one log segment
+   * @param maxBytes the size of the largest batch that the topic accepts. It is the smaller of max.message.bytes and segment.bytes, because a batch must also fit into one log segment
    * @param maxAgeMillis how far a timestamp may lie behind the broker's clock
    * @param maxLeadMillis how far a timestamp may lie ahead of the broker's clock
    */
@@ -105,8 +104,7 @@ public record TopicFacts(Access access, @Nullable Settings settings, Partitions 
 
     static Settings of(Config config) {
       boolean checksTime = !text(config, "message.timestamp.type").equals("LogAppendTime");
-      // Kafka 4.0 has only message.timestamp.before.max.ms and message.timestamp.after.max.ms. In
-      // earlier versions, both default to the setting that is read here.
+      // Read the default for the two limits message.timestamp.before.max.ms and message.timestamp.after.max.ms. Before Kafka 4.0, both default to message.timestamp.difference.max.ms. Kafka 4.0 does not have that setting.
       long either = number(config, "message.timestamp.difference.max.ms", Long.MAX_VALUE);
       return new Settings(
           Math.min(

@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sums publish errors and quarantined events without blocking, until another thread stores them.
+ * Counts publish errors and quarantined events in memory, so that counting never blocks the relay. Another thread later adds the counts to the outbox's status in the database.
  */
 public class PendingErrors {
   /**
-   * The key for counts that name no table. They apply to the relay's own outbox or, for a CDC
+   * The map key for the counts that are not attributed to a particular table. These counts apply to the relay's own outbox or, for a CDC
    * relay, to all outboxes of its slot.
    */
   private static final String OWN = "";

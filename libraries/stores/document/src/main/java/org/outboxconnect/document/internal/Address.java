@@ -11,7 +11,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
  * The address of a document store.
  *
  * @param url the URL without the parameter {@code retentionDays}
- * @param retention the value of {@code retentionDays}; null if it is absent
+ * @param retention how long published events are kept, as given by {@code retentionDays}; null if the URL lacks that parameter
  */
 public record Address(StoreUrl url, @Nullable Duration retention) {
 
@@ -34,7 +34,7 @@ public record Address(StoreUrl url, @Nullable Duration retention) {
 
   /**
    * Matches the URL against {@code form}, and returns the matcher. This method is for stores whose
-   * SDK finds the credentials by itself, so that no login may be given.
+   * SDK finds the credentials by itself, so it also rejects a user or password.
    *
    * @throws IllegalArgumentException if the URL does not match, or if a user or password is given
    */

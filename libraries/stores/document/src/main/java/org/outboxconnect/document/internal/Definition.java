@@ -3,15 +3,14 @@ package org.outboxconnect.document.internal;
 import java.util.List;
 import org.outboxconnect.storeadmin.Finding;
 
-/** The collections, tables and indexes of an outbox or inbox. */
+/** Checks, creates and removes the collections, tables and indexes that an outbox or inbox needs in a document store. */
 public interface Definition {
 
   /** Whether any of the collections, tables and indexes exists. */
   boolean exists();
 
   /**
-   * Whether all of the collections, tables and indexes exist. By default, it assumes that all exist
-   * if any does.
+   * Whether all of the collections, tables and indexes exist. The default implementation assumes that all of them exist if any of them exists.
    */
   default boolean isComplete() {
     return exists();
@@ -25,7 +24,7 @@ public interface Definition {
     return List.of();
   }
 
-  /** Reports what endangers delivery, and cannot be fixed by {@link #create}. */
+  /** Reports the problems that endanger delivery and that {@link #create} cannot fix. */
   default List<Finding> risks() {
     return List.of();
   }

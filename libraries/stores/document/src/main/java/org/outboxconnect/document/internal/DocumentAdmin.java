@@ -40,8 +40,7 @@ final class DocumentAdmin implements StoreAdmin {
   }
 
   /**
-   * Lists the installed outboxes. A collection of the application may have a name like an outbox's,
-   * but it lacks the {@link SharedState} record that every installed outbox has.
+   * Lists the installed outboxes. The name alone does not identify an outbox, because one of the application's collections may have a similar name. This method therefore looks for the {@link SharedState} record, in which every installed outbox keeps the state of its relays.
    */
   @Override
   public List<String> outboxes() {
@@ -54,8 +53,7 @@ final class DocumentAdmin implements StoreAdmin {
 
   /**
    * Whether a candidate is an installed outbox. A {@link SharedState} with version 0 does not prove
-   * that by itself, because the DynamoDB implementation returns such a state for every table with
-   * the right key.
+   * that by itself, because the DynamoDB implementation returns such a state for every table whose primary key is defined like an outbox's. For version 0, this method therefore also requires {@code exists()} to be true.
    */
   static boolean isOutbox(EventCollection candidate) {
     return candidate.state().filter(state -> state.version() > 0 || candidate.exists()).isPresent();

@@ -3,7 +3,7 @@ package org.outboxconnect.document.internal;
 import java.util.List;
 import org.outboxconnect.storeadmin.Finding;
 
-/** A client of one store. Thread-safe. Creating it does not wait for a server. */
+/** A client for the database of a document store. Creating the client does not wait for a server. Thread-safe. */
 public interface DocumentDatabase extends AutoCloseable {
 
   /** Returns the names of the collections or tables that may be outboxes. */
@@ -18,7 +18,7 @@ public interface DocumentDatabase extends AutoCloseable {
   /** The inbox, which need not be installed. */
   Definition inbox();
 
-  /** Whether each read costs money. */
+  /** Whether the vendor charges for each read, as is the case for DynamoDB and Firestore. */
   boolean isMetered();
 
   /** Reports what endangers delivery, apart from missing collections. */
