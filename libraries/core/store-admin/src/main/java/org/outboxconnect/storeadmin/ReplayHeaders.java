@@ -5,9 +5,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the value that a store keeps beside a replayed or discarded event. For a replay, which
- * sends a published event again, the value is a JSON object with the headers that {@link #merge}
- * adds to the event's own. For a discarded event, it is {@link #DISCARDED}.
+ * Builds the value that a store keeps beside a replayed or discarded event. A <i>replay</i> sends published events again. For a replayed event, the value is a JSON object with extra headers, which {@link #merge} adds to the event's own headers. For a discarded event, the value is {@link #DISCARDED}.
  */
 public final class ReplayHeaders {
 
@@ -32,7 +30,7 @@ public final class ReplayHeaders {
     }
   }
 
-  /** The JSON object with the headers of a replay. */
+  /** Returns the JSON object with the headers of a replay. They hold the replay's ID and, if the replay is addressed to one consumer, that consumer's name. */
   public static String of(UUID id, @Nullable String consumer) {
     return "{\"outboxReplayId\":\"%s\"%s}"
         .formatted(id, consumer == null ? "" : ",\"outboxReplayFor\":\"" + escape(consumer) + '"');
@@ -49,8 +47,7 @@ public final class ReplayHeaders {
   }
 
   /**
-   * Adds a replay's headers to an event's own. Headers that are not a JSON object are returned
-   * unchanged, and the polling relay then parks their event.
+   * Adds a replay's headers to an event's own headers. If the event's headers are not a JSON object, they are returned unchanged. The polling relay then parks the event as invalid.
    */
   public static String merge(String headers, @Nullable String replay) {
     String own = replay == null ? "" : headers.strip();

@@ -15,20 +15,19 @@ public interface Replays {
   /** Returns the unfinished replay, if there is one. */
   Optional<Run> running();
 
-  /** Returns the latest replay with this label and consumer. */
+  /** Returns the latest replay for which {@link #prepare} was given this label and this consumer. */
   Optional<Run> latest(String label, @Nullable String consumer);
 
   /**
    * Prepares a replay of the selected published events that exist now. It changes nothing.
    *
-   * @param label a text that describes the selection; a request with the same label and consumer
-   *     counts as a repetition of the same command
-   * @param again whether to send the events even if this command has sent them
+   * @param label a text that describes the selection. Two requests with the same label and consumer count as two runs of the same operator command
+   * @param again whether to send the events even if an earlier run of the same command has already sent them
    */
   Prepared prepare(
       OutboxAdmin.Selection selection, String label, @Nullable String consumer, boolean again);
 
-  /** The events per second recorded for a running replay, if any; 0 means no limit. */
+  /** Returns the rate limit of a running replay in events per second, if {@link #recordRate} has stored one. The value 0 means no limit. */
   default Optional<Integer> rate(Run run) {
     return Optional.empty();
   }
@@ -38,7 +37,7 @@ public interface Replays {
    */
   default void recordRate(Run run, int rate) {}
 
-  /** Hands the next events to the relay, and returns the new state. */
+  /** Hands up to {@code limit} more events of the replay to the relay, and returns the replay's new state. */
   Run advance(Run run, int limit);
 
   /** Ends a replay without sending the remaining events, and returns its last state. */
@@ -48,9 +47,8 @@ public interface Replays {
    * A replay that has not started.
    *
    * @param events the number of its events, by aggregate type
-   * @param discarded how many matching events it omits, because a discarded event is replayed only
-   *     if it is selected by its ID
-   * @param sent how many events the same command has already sent in a run that is not recorded
+   * @param discarded how many matching events the replay omits because an operator has discarded them. A discarded event is replayed only if it is selected by its ID
+   * @param sent how many events an earlier run of the same command has already sent, if the store has no {@link Run} for it. That can happen if an earlier release started that run
    */
   record Prepared(Map<String, Long> events, long discarded, long sent, Supplier<Run> start) {}
 
@@ -60,8 +58,7 @@ public interface Replays {
    * @param id the value of the header {@code outboxReplayId}
    * @param state {@code running}, {@code completed} or {@code cancelled}
    * @param selection the label that was passed to {@link Replays#prepare}
-   * @param sent how many events it has sent; this ends below {@code events} if some were deleted
-   *     before their turn
+   * @param sent how many events the replay has sent so far. The final number is lower than {@code events} if some events were deleted before the replay reached them
    */
   record Run(
       String id,

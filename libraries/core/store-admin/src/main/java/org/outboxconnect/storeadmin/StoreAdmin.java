@@ -9,15 +9,12 @@ import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 
 /**
- * Administers the outboxes and the inbox of one database. It and the objects that it returns are
- * for use by one thread, and their methods throw {@link StoreAdminException}. It reconnects after a
- * failure.
+ * Administers the outboxes and the inbox of one database. An instance and the objects that it returns are not thread-safe. Their methods report a failure with a {@link StoreAdminException}. After a failure, the instance reconnects by itself.
  */
 public interface StoreAdmin extends AutoCloseable {
 
   /**
-   * Finds the store by the URL's scheme, and does not connect yet. The implementation for
-   * PostgreSQL is in {@code outbox-schema}.
+   * Creates an instance for the kind of database that the URL's scheme names, without connecting yet. The implementation for PostgreSQL is in the module {@code outbox-schema}.
    */
   static StoreAdmin of(StoreUrl url, Duration timeout) {
     try {
@@ -45,13 +42,13 @@ public interface StoreAdmin extends AutoCloseable {
   /** The names of the installed outboxes. */
   List<String> outboxes();
 
-  /** The outbox of this name, which need not be installed. */
+  /** Returns the object that administers the outbox of this name, even if that outbox is not installed. */
   OutboxAdmin outbox(String name);
 
-  /** The inbox, which need not be installed. */
+  /** Returns the object that administers the inbox, even if the inbox is not installed. */
   InboxAdmin inbox();
 
-  /** Finds what endangers delivery through the installed outboxes and inbox. It changes nothing. */
+  /** Checks the installed outboxes and the inbox for problems that endanger the delivery of events. It changes nothing. */
   List<Finding> check();
 
   /**

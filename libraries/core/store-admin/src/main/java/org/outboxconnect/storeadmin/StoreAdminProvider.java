@@ -10,8 +10,7 @@ import java.util.Optional;
 public interface StoreAdminProvider {
 
   /**
-   * Returns the administration of the store at this URL, without connecting yet. It is empty if the
-   * scheme belongs to another store.
+   * Returns a {@link StoreAdmin} for the store at this URL, without connecting yet. The result is empty if the URL's scheme belongs to another kind of store.
    *
    * @param timeout how long to wait for one answer of the store
    */

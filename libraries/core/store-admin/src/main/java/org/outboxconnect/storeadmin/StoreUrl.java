@@ -13,7 +13,7 @@ import org.outboxconnect.contract.internal.InvalidInputException;
 import org.outboxconnect.internal.url.DatabaseUrl;
 
 /**
- * The address of a store, with the login separated from it. Only {@link #password} reveals the
+ * The URL of a store, with the user and the password held separately from the URL. Only {@link #password} reveals the
  * password.
  *
  * @param url the URL without user and password
@@ -38,9 +38,8 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
    * Reads {@code scheme://user:password@host/database}, or the parameters {@code user} and {@code
    * password} of a JDBC URL. A {@code postgres://} URL becomes a JDBC URL.
    *
-   * @param user overrides the user in the URL, as {@code password} overrides its password
-   * @throws IllegalArgumentException if the URL is malformed, for example so that a part of the
-   *     password could be mistaken for the address
+   * @param user if not null, replaces the user in the URL. In the same way, the parameter {@code password} replaces the password in the URL
+   * @throws IllegalArgumentException if the URL is malformed. That includes a URL in which a part of the password could be mistaken for the address
    */
   public static StoreUrl parse(String text, @Nullable String user, @Nullable String password) {
     String url = text.strip();
@@ -71,9 +70,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
   }
 
   /**
-   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the
-   * URL lacks: {@code PG*} variables and the password file for PostgreSQL, and {@link
-   * #completedFrom} for other stores.
+   * Parses a URL like {@link #parse}, for a command-line tool. The environment supplies what the URL lacks. For PostgreSQL, the missing parts come from the {@code PG*} variables and the password file. For other stores, they come from the variables that {@link #completedFrom} reads.
    */
   public static StoreUrl resolve(
       String text, @Nullable String user, Map<String, String> environment) {
@@ -97,8 +94,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     boolean isQuery = !name.group(1).equals(";");
     int next = url.indexOf(isQuery ? '&' : ';', name.end());
     String value = url.substring(name.end(), next < 0 ? url.length() : next);
-    // Of the drivers that accept such parameters, only MySQL's and PostgreSQL's percent-decode the
-    // values, so the values in other JDBC URLs are taken literally.
+    // Decode the value as the JDBC driver would. Among the drivers that accept the parameters user and password, only MySQL's and PostgreSQL's percent-decode the values. The values in other JDBC URLs are therefore taken literally.
     boolean isEncoded = url.matches("(?s)jdbc:(mysql|postgresql):.*") || !url.startsWith("jdbc:");
     login.put(name.group(2).toLowerCase(Locale.ROOT), isEncoded ? decode(value) : value);
     return withoutLoginParameters(
@@ -136,7 +132,7 @@ public record StoreUrl(String url, @Nullable String user, @Nullable String passw
     return SCHEME.matcher(url).replaceFirst("$1");
   }
 
-  /** An equivalent URL that can be printed. It omits the parameters if one may be a secret. */
+  /** Returns the URL with the user but without the password, so that it can be printed. If any parameter of the URL may be a secret, all parameters are omitted. */
   public String withoutPassword() {
     if (url.startsWith("jdbc:postgresql:")) {
       return new DatabaseUrl(url, user, Map.of()).withoutPassword();

@@ -31,7 +31,7 @@ final class Download extends InputStream {
       return count;
     }
     // Check the length, because not every HTTP client reports a lost connection. Without this
-    // check, the caller would take a truncated download for an object whose content has been
+    // check, the caller would mistake a truncated download for an object whose content has been
     // altered.
     Long expected = response.response().contentLength();
     if (expected != null && received < expected) {

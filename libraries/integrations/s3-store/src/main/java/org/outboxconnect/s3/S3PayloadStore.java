@@ -20,17 +20,16 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * Stores each payload as the object {@code s3://bucket/prefix/name}, and reads no other location.
  * Thread-safe.
  *
- * <p>A writer needs {@code s3:PutObject}. A consumer needs {@code s3:GetObject} and {@code
- * s3:ListBucket}: without the latter, S3 reports a missing object as "access denied", which the
- * consumer retries.
+ * <p>A writer needs {@code s3:PutObject}. A consumer needs {@code s3:GetObject} and {@code s3:ListBucket}. Without {@code s3:ListBucket}, S3 reports a missing object as "access denied". The consumer would then keep retrying instead of dead-lettering the record.
  */
 public final class S3PayloadStore implements PayloadStore {
 
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,128}");
   private static final Pattern BUCKET = Pattern.compile("[\\w.-]{3,255}");
   private static final Pattern FOLDER = Pattern.compile("(?!\\.\\.?$)[\\w.=-]+");
-  private static final int MAX_PREFIX_LENGTH =
-      800; // S3 limits a key, which is the prefix plus the name, to 1,024 bytes
+  // S3 limits an object's key to 1,024 bytes. The key consists of the prefix and the name, so this
+  // limit leaves room for the name.
+  private static final int MAX_PREFIX_LENGTH = 800;
 
   private final S3Client s3;
   private final String bucket;
@@ -77,13 +76,11 @@ public final class S3PayloadStore implements PayloadStore {
       throw new IllegalArgumentException("An object's name must match " + NAME);
     }
     try {
+      // Pass the payload as a stream. The alternative, RequestBody.fromBytes, would copy it.
       s3.putObject(
           request -> request.bucket(bucket).key(prefix + name),
-          RequestBody
-              .fromContentProvider( // used instead of fromBytes, which would copy the payload
-                  () -> new ByteArrayInputStream(payload),
-                  payload.length,
-                  "application/octet-stream"));
+          RequestBody.fromContentProvider(
+              () -> new ByteArrayInputStream(payload), payload.length, "application/octet-stream"));
       return base() + name;
     } catch (SdkException e) {
       throw failed("write to", e);
@@ -112,8 +109,7 @@ public final class S3PayloadStore implements PayloadStore {
   }
 
   /**
-   * Converts the SDK's failure into an {@link IOException}. Its message omits S3's own, which can
-   * quote the signed request.
+   * Converts the SDK's failure into an {@link IOException}. The new exception's message omits S3's error message, because that message can quote the signed request.
    */
   private IOException failed(String action, SdkException e) {
     String problem =

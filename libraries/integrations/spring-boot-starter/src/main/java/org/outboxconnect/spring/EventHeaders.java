@@ -4,15 +4,13 @@ import java.util.Map;
 import org.outboxconnect.client.OutboxEvent;
 
 /**
- * A bean that adds headers to every event that {@link Outbox} publishes, such as the current
- * tenant. A {@code MessageContext} bean reads them again for the listeners.
+ * A bean that adds headers, such as the current tenant, to every event that {@link Outbox} publishes. In the consuming service, a {@code MessageContext} bean can read those headers and set up the listener's thread accordingly.
  */
 @FunctionalInterface
 public interface EventHeaders {
 
   /**
-   * Returns the headers to add. It is called on the publishing thread; with {@link ReactiveOutbox}
-   * that can be any thread. If the event already has a header of the same name, the event's value
+   * Returns the headers to add. This method is called on the thread that publishes the event. With {@link ReactiveOutbox}, that can be any thread. If the event already has a header of the same name, the event's value
    * is kept.
    */
   Map<String, String> of(OutboxEvent event);

@@ -8,7 +8,7 @@ public interface InboxDeadLetters {
   /**
    * Applies a consumer's dead letters on this thread, each in its own transaction. Dead letters
    * with the same key are applied in their original order. An event that fails again remains a dead
-   * letter. The consumer may run meanwhile.
+   * letter. You do not have to stop the consumer for this call.
    *
    * @param consumer the name in {@link InboxEventListener#consumer}, or the group of a {@code
    *     KafkaListener}

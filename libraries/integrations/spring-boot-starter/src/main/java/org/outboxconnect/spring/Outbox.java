@@ -14,7 +14,7 @@ public interface Outbox {
    *     can also hold bytes, the output of a Kafka serializer, or a tombstone
    * @return the event's ID
    * @throws org.springframework.transaction.IllegalTransactionStateException if no transaction is
-   *     active on the outbox's DataSource, or it has already committed or rolled back
+   *     active on the outbox's DataSource, or the transaction has already committed or rolled back
    * @throws org.outboxconnect.client.OutboxException if the event or the transaction is unusable
    */
   default UUID publish(Object event) {

@@ -8,7 +8,7 @@ public final class BeanNames {
 
   private BeanNames() {}
 
-  /** The name that a bean of the starter has in this application. */
+  /** Returns the name that one of the starter's beans has in this application. That is its usual name, unless the bean has been renamed to avoid a conflict. */
   public static String of(String usual, BeanFactory beans) {
     return beans.containsBean(alternative(usual)) ? alternative(usual) : usual;
   }

@@ -17,9 +17,7 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives a bean of the starter another name if the application has taken its usual name, as an
- * application with its own outbox may have. A {@code @Bean} method has a fixed name, so this takes
- * two steps. First, {@code Vacate} gives the application's bean definition a temporary name. Once
+ * Renames a bean of the starter if the application has a bean of the same name. That can happen if the application has its own outbox. The starter cannot simply choose a free name, because a {@code @Bean} method has a fixed name. The renaming therefore takes two steps. First, {@code Vacate} gives the application's bean definition a temporary name. Once
  * the starter's beans are registered, {@code Restore} renames the starter's bean, and gives the
  * application's bean its name back.
  */
@@ -63,8 +61,7 @@ public final class BeanNamesAutoConfiguration {
     public void registerBeanDefinitions(AnnotationMetadata unused, BeanDefinitionRegistry beans) {
       if (beans instanceof DefaultListableBeanFactory factory
           && factory.isAllowBeanDefinitionOverriding()) {
-        // Rename nothing. An application that allows overriding may rely on one bean replacing the
-        // other.
+        // Rename nothing. An application that allows bean definition overriding may rely on one bean replacing another bean of the same name.
         return;
       }
       for (String name : USUAL) {
@@ -91,8 +88,7 @@ public final class BeanNamesAutoConfiguration {
     }
 
     /**
-     * Whether the application has a health indicator or contributor under another bean name from
-     * which Boot also derives the health name {@code outbox}.
+     * Whether the application has its own health indicator or contributor that would appear as {@code outbox} in the health endpoint, as the starter's indicator does. Spring Boot derives that name from the bean name, so beans with different names can still conflict.
      */
     private static boolean hasOtherHealthNamedOutbox(BeanFactory beans) {
       return Stream.of("outboxHealthContributor", TEMPORARY + "outbox")

@@ -8,11 +8,11 @@ import org.outboxconnect.client.consumer.InboxListener;
 public interface ConsumerStates {
 
   /**
-   * Whether each consumer is running, by name. Consumers that were stopped on purpose are absent.
+   * Returns whether each consumer is running, by the consumer's name. The map omits consumers that were stopped on purpose.
    */
   Map<String, Boolean> running();
 
-  /** Returns why each running consumer is delayed, by name. Those that make progress are absent. */
+  /** Returns why each running consumer is delayed, by the consumer's name. The map omits consumers that are not delayed. */
   Map<String, String> delays();
 
   /**

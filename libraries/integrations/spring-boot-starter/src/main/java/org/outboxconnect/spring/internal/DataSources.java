@@ -28,8 +28,7 @@ public final class DataSources {
   }
 
   /**
-   * Returns the data source of a transaction manager, if it has one. It is read as a bean property,
-   * because the JDBC, JPA and Hibernate managers all have it but share no interface for it.
+   * Returns the data source of a transaction manager, if it has one. This method reads the bean property {@code dataSource} by reflection. The JDBC, JPA and Hibernate transaction managers all have that property, but no common interface declares it.
    */
   public static Optional<DataSource> of(TransactionManager manager) {
     BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
@@ -39,7 +38,7 @@ public final class DataSources {
         : Optional.empty();
   }
 
-  /** The outermost routing data source behind any proxies. */
+  /** Looks through any proxies, and returns the outermost routing data source, if there is one. */
   public static Optional<AbstractRoutingDataSource> router(DataSource source) {
     DataSource target = source;
     while (target instanceof DelegatingDataSource proxy) {

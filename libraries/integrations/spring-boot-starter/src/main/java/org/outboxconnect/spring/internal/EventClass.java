@@ -44,9 +44,9 @@ public final class EventClass {
           idReaders.add(event -> ReflectionUtils.getField(field, event));
         },
         field -> field.isAnnotationPresent(AggregateId.class));
-    if (idReaders
-        .isEmpty()) { // Search methods only if no field matched, or a record component would count
-      // twice, as field and as accessor.
+    // Search the methods only if no field has @AggregateId. Searching both would find a record
+    // component twice, once as a field and once as its accessor.
+    if (idReaders.isEmpty()) {
       for (Method method : ReflectionUtils.getUniqueDeclaredMethods(javaType)) {
         if (method.getParameterCount() == 0
             && !method.isBridge()
@@ -74,7 +74,7 @@ public final class EventClass {
   }
 
   /**
-   * Returns the explicit topic with its placeholders resolved, if there is one. Throws {@link
+   * Returns the topic that the annotation names, with its placeholders resolved. The result is empty if the annotation names no topic. Throws {@link
    * IllegalArgumentException} for an unknown placeholder.
    */
   public Optional<String> topic(BeanFactory beans) {
@@ -120,7 +120,7 @@ public final class EventClass {
   }
 
   /**
-   * Returns the supertype whose annotation sets this class's event type, if the type is inherited.
+   * Returns the superclass or interface from whose annotation this class inherits its event type. The result is empty if the event type is not inherited.
    */
   public Optional<Class<?>> typeInheritedFrom() {
     return annotation.type().isEmpty() || declarer() == javaType

@@ -8,12 +8,12 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.InboxSource;
 
 /**
- * Gives access to the {@code Idempotent} listeners from code that must load without Spring Kafka.
+ * Gives access to the application's {@code @Idempotent} listeners. This interface is for code that must load even if Spring Kafka is not on the class path.
  */
 public interface IdempotentConsumers {
   /** Describes a listener container whose inbox is in an SQL database. */
   record Reader(InboxSource source, DataSource database, Map<String, Object> kafka) {
-    /** Omits the Kafka client settings, which may contain passwords. */
+    /** Returns a description that omits the Kafka client settings, which may contain passwords. */
     @Override
     public String toString() {
       return source.toString();
@@ -21,27 +21,23 @@ public interface IdempotentConsumers {
   }
 
   /**
-   * Returns the containers to check before old inbox rows are pruned, because Kafka could still
-   * redeliver records to them. For a container that subscribes to a pattern, it asks Kafka for the
+   * Returns the listener containers that must be checked before old inbox rows are pruned. A row must stay as long as Kafka could redeliver its record to one of these containers. For a container that subscribes to a pattern, this method asks Kafka for the
    * matching topics, and throws if that fails.
    */
   List<Reader> readers();
 
   /**
-   * Returns the reasons why listeners may skip a record that they have not applied, each with a
-   * safe alternative.
+   * Returns a message for each problem that could make a listener skip a record that it has not applied. Each message also suggests a safe alternative.
    */
   List<String> unsafe();
 
   /**
-   * Calls the listeners of the record's topic, and returns whether there are any. The test kit uses
-   * this method to deliver records without Kafka.
+   * Calls the listeners of the record's topic, and returns whether the topic has any listeners. The test kit, our library for an application's tests, uses this method to deliver records without Kafka.
    */
   boolean deliver(ConsumerRecord<Object, Object> record);
 
   /**
-   * Converts the message with each container's deserializers, calls the listeners of its topic, and
-   * returns whether there are any. The test kit uses it.
+   * Calls the listeners of the message's topic, and returns whether the topic has any listeners. For each listener, the message is first converted with the deserializers of that listener's container. The test kit uses this method.
    */
   boolean deliver(InboxMessage message);
 }

@@ -26,8 +26,7 @@ public final class JsonCodec {
   }
 
   /**
-   * Uses the application's mapper bean, preferring Jackson 3. Without one it uses a default mapper
-   * that ignores unknown fields, as Boot's does.
+   * Creates a codec that uses the application's mapper bean, and prefers Jackson 3 to Jackson 2. If there is no mapper bean, the codec uses a default mapper. Like Spring Boot's mapper, that default ignores unknown fields.
    */
   public static JsonCodec of(BeanFactory beans) {
     ClassLoader loader = JsonCodec.class.getClassLoader();
@@ -42,9 +41,7 @@ public final class JsonCodec {
     String missing = "Events need Jackson. [Hint: add spring-boot-starter-json]";
     return new JsonCodec(
         payload -> {
-          // Call the default serializer of outbox-client, so that it throws first. Its exception
-          // names the missing library and reaches the user. The message of the exception below
-          // would not, because outbox-client hides the messages of other serializers.
+          // Jackson is missing. Call the default serializer of the library outbox-client, which then throws an exception that names the missing dependency. The user sees that message. The user would not see the message of the IllegalStateException below, because outbox-client hides the exception messages of custom serializers such as this lambda.
           OutboxEvent.builder().payload(payload);
           throw new IllegalStateException(missing);
         },
@@ -53,7 +50,7 @@ public final class JsonCodec {
         });
   }
 
-  /** The serializer for the writer. */
+  /** Returns the serializer with which the {@code OutboxWriter} turns payloads into JSON. */
   public PayloadSerializer serializer() {
     return serializer;
   }

@@ -141,8 +141,9 @@ public final class KafkaClientSettings {
       return;
     }
     Method getClient = ClassUtils.getMethodIfAvailable(type, getter);
-    if (getClient
-        == null) { // before Boot 3.5, the connection details contain only the bootstrap servers
+    if (getClient == null) {
+      // Before Spring Boot 3.5, the connection details have no getConsumer() or getProducer(). They
+      // contain only the bootstrap servers.
       Method getServers = ClassUtils.getMethod(type, getter + "BootstrapServers");
       if (ReflectionUtils.invokeMethod(getServers, details) instanceof List<?> servers) {
         useServers(servers);

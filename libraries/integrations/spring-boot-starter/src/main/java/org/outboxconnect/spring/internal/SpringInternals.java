@@ -11,9 +11,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Every non-public member of Spring that the starter uses. A feature that first uses a member after
- * the application has started calls {@link #verify} during the start, so that a missing member is
- * noticed early. Classes are named in strings, because most of them belong to optional
+ * Lists every non-public field and method of Spring that the starter accesses by reflection. Some features first use such a member only after the application has started. Those features call {@link #verify} during startup, so that a missing member is noticed early. Classes are named in strings, because most of them belong to optional
  * dependencies.
  */
 public enum SpringInternals {
@@ -26,8 +24,7 @@ public enum SpringInternals {
   SET_CONNECTION("jdbc.datasource.ConnectionHolder", "setConnection(Connection)"),
   MANAGER_NAME("transaction.interceptor.TransactionAspectSupport", "transactionManagerBeanName"),
   /**
-   * Returns the session of a MongoDB transaction. The public API binds the session to its own
-   * proxies, and does not return it.
+   * Returns the {@code ClientSession} of a MongoDB transaction. Spring Data's public API does not return that session. It only binds the session to Spring Data's own proxies.
    */
   MONGO_SESSION("data.mongodb.MongoResourceHolder", "getSession()"),
   TEMPLATE_ROUTES("kafka.core.RoutingKafkaTemplate", "factoryMatchers"),
@@ -61,19 +58,19 @@ public enum SpringInternals {
             .formatted(hook));
   }
 
-  /** Checks that the member exists, and otherwise throws an exception that names it. */
+  /** Throws an exception that names this member if the member does not exist. */
   public void verify() {
     var unused = resolved();
   }
 
-  /** Reads the field, or calls the method. */
+  /** Reads this field of the target, or calls this method on the target. */
   public @Nullable Object on(Object target, Object... arguments) {
     return resolved() instanceof Method method
         ? ReflectionUtils.invokeMethod(method, target, arguments)
         : ReflectionUtils.getField((Field) resolved(), target);
   }
 
-  /** Whether the object's class has its own version of the method. */
+  /** Whether the target's class overrides this method. */
   public boolean isOverriddenBy(Object target) {
     Method method = (Method) resolved();
     return method.getDeclaringClass().isInstance(target) && !method.equals(find(target.getClass()));

@@ -30,9 +30,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.ClassUtils;
 
 /**
- * Runs an action before each statement of one transaction, whether it comes through Spring's
- * connection or from Hibernate. It never takes the connection itself: a lazy data source must not
- * choose its database before the application's first statement.
+ * Runs an action before each statement of one transaction, whether the statement uses Spring's connection or comes from Hibernate. The hook never takes a connection on its own initiative, because a lazy data source must not choose its database before the application's first statement.
  */
 public final class StatementHook implements InvocationHandler, TransactionSynchronization {
 
@@ -68,8 +66,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
    * Installs the action in the manager's current transaction. It does nothing unless that
    * transaction has a connection of this data source.
    *
-   * @param runsEarly whether to run the action now if Hibernate already has its connection, because
-   *     the hook does not see the statements that run in Hibernate's {@code Session.doWork}
+   * @param runsEarly whether to also run the action at once if Hibernate already has its connection. The hook does not see statements that run in Hibernate's {@code Session.doWork}, so only an early run is certain to precede them
    */
   public static void install(
       PlatformTransactionManager manager, DataSource source, Action action, boolean runsEarly) {
@@ -112,16 +109,15 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
     String name = method.getName();
     if (name.equals("hashCode")) {
       return System.identityHashCode(proxy);
-    } else if (name.equals(
-        "equals")) { // The proxy must equal the original connection. If it did not, Spring would
-      // treat the connection as unrelated to the transaction, and close it.
+    } else if (name.equals("equals")) {
+      // The proxy must equal the original connection. If it did not, Spring would treat the
+      // connection as unrelated to the transaction, and close it.
       return arguments != null
           && (proxy == arguments[0] || original.getConnection().equals(arguments[0]));
     } else if (name.equals("getTargetConnection")) {
       return original.getConnection();
     } else if (name.equals("close") && hasEnded) {
-      // Ignore a close by a transaction callback, because the transaction manager closes the
-      // original connection.
+      // Ignore a close() that a transaction callback calls after the transaction has ended. The transaction manager closes the original connection itself.
       return null;
     } else if (STATEMENTS.contains(name)) {
       fire();
@@ -147,8 +143,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Orders the hooks in reverse order of installation, so that the first hook restores its
-   * connection last.
+   * Makes Spring complete a transaction's hooks in reverse order of their installation. Each hook restores the connection that it has replaced. The first hook has replaced the real connection, so it must come last.
    */
   @Override
   public int getOrder() {
@@ -156,8 +151,7 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
   }
 
   /**
-   * Runs the hook before Hibernate's statements, which do not use Spring's connection holder. Only
-   * this class needs Hibernate on the class path.
+   * Runs the hook before Hibernate's statements, which do not use Spring's connection holder. Only this nested class needs Hibernate on the class path.
    */
   private static final class HibernateStatements implements SessionEventListener {
     private static final long serialVersionUID = 1L;
@@ -201,12 +195,11 @@ public final class StatementHook implements InvocationHandler, TransactionSynchr
           && DataSources.of(manager).filter(source::equals).isPresent()) {
         session.addEventListeners(new HibernateStatements(() -> fire(hook)));
         try {
+          // Run the action at once if Hibernate already has its connection. The exception is a
+          // ConnectionProxy, such as that of a lazy data source, which must not connect yet.
           if (runsEarly
               && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
-              && !hook.original
-                  .getConnection()
-                  .isWrapperFor(
-                      ConnectionProxy.class)) { // skip a lazy proxy, which must not connect yet
+              && !hook.original.getConnection().isWrapperFor(ConnectionProxy.class)) {
             hook.fire();
           }
         } catch (SQLException broken) {

@@ -18,8 +18,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. It does
- * not fail, because an application may read such a property itself.
+ * Logs the {@code outbox.*} properties that nothing binds, which are usually typing errors. Such a property does not make the startup fail, because an application may read such a property itself.
  */
 public final class UnknownProperties implements SmartInitializingSingleton {
 
@@ -39,7 +38,7 @@ public final class UnknownProperties implements SmartInitializingSingleton {
   @Override
   public void afterSingletonsInstantiated() {
     AmbiguousFlags.warn(context.getEnvironment());
-    // Create the properties beans, because with lazy initialization they may not be bound yet.
+    // Instantiate the starter's @ConfigurationProperties beans. With lazy initialization, their properties may not be bound yet, and would then be reported as unknown.
     for (String name : context.getBeanNamesForAnnotation(ConfigurationProperties.class)) {
       if (name.startsWith("outbox")) {
         context.getBean(name);
@@ -63,7 +62,9 @@ public final class UnknownProperties implements SmartInitializingSingleton {
       if (source instanceof IterableConfigurationPropertySource names) {
         names.stream()
             .filter(name -> PREFIX.isAncestorOf(name) && !known.contains(letters(name)))
-            .filter(name -> !isEmpty(names, name)) // Boot does not record empty values as bound
+            // Ignore a property with an empty value. Spring Boot does not record it as bound, so
+            // it would look unknown even if its name is correct.
+            .filter(name -> !isEmpty(names, name))
             .filter(name -> !isEnvironment || OWN_GROUP.matcher(letters(name)).matches())
             .forEach(name -> unknown.add(name.toString()));
       }

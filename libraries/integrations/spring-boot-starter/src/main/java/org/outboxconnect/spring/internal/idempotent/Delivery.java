@@ -14,8 +14,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One call of a container's listener, which leads to an {@code @Idempotent} method ("the method"
- * below). This object gives {@link InboxAdvice} access to the records, and delays the method's
+ * Represents one call from a Spring Kafka listener container to its message listener. That listener in turn calls an {@code @Idempotent} method, which is "the method" below. This object gives {@link InboxAdvice} access to the records, and delays the method's
  * acknowledgment until after the commit. The method may acknowledge from any thread.
  */
 final class Delivery implements Acknowledgment, TransactionSynchronization {
@@ -25,13 +24,13 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
 
   private final Poll poll;
 
-  /** The records of the poll after filtering. A filter can drop, reorder and replace records. */
+  /** The polled records that remain after the listener's {@code RecordFilterStrategy} has run. Such a filter can drop, reorder and replace records. */
   final List<? extends ConsumerRecord<?, ?>> records;
 
   private final @Nullable Acknowledgment target;
 
   /**
-   * The records that the method was given. The indexes that the method passes to {@code
+   * The records that the method was given, which are the {@link #records} without the duplicates. The indexes that the method passes to {@code
    * acknowledge} and {@code nack} refer to this list.
    */
   List<? extends ConsumerRecord<?, ?>> given = List.of();
@@ -49,9 +48,8 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   /**
    * The records that the container has passed to its listener.
    *
-   * @param records the records, in the order in which the error handler commits them
-   * @param indexed the container's list, which a filter can change, and to which a partial
-   *     acknowledgment refers
+   * @param records a copy of the records in their original order, in which the container's error handler commits their offsets
+   * @param indexed the container's own list of the records, which a filter can modify. When a part of a batch is acknowledged, the container looks the index up in this list
    */
   record Poll(
       List<? extends ConsumerRecord<?, ?>> records, List<? extends ConsumerRecord<?, ?>> indexed) {
@@ -86,14 +84,14 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
       listener.run();
     } finally {
       CURRENT.set(outer);
-      // This must also run if a transaction callback threw after the commit, before the records
-      // were acknowledged.
+      // Run the action that afterCallbacks has set, even if the listener has thrown. A transaction callback can throw after the commit, before the records were acknowledged. The action must then still remove their inbox rows.
       runAfterCallbacks();
     }
     synchronized (this) {
       isRunning = false;
-      if (!isInTransaction) { // A transaction that is still open belongs to the container. In that
-        // case, afterCompletion sends the acknowledgment.
+      // Send the deferred acknowledgment if the transaction has ended. If the container has started
+      // the transaction, it is still open here, and afterCompletion sends the acknowledgment later.
+      if (!isInTransaction) {
         sendDeferred();
       }
     }
@@ -143,8 +141,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Sets the action that runs when the listener ends, before the container gets an acknowledgment.
-   * It runs only if the transaction commits, and no other thread can acknowledge meanwhile.
+   * Sets the action that runs when the listener ends, before the container gets an acknowledgment. {@link ManualAcks} uses it to remove the inbox rows of unacknowledged records. The action runs only if the transaction commits. While it runs, no other thread can acknowledge.
    */
   synchronized void afterCallbacks(Runnable action) {
     afterCallbacks = action;
@@ -163,7 +160,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
         .collect(Collectors.toSet());
   }
 
-  /** The polled record that an exception names; null if there is none. */
+  /** Returns the polled record that the exception names as the failed record, directly or by its index. Returns null if the exception names no polled record. */
   @Nullable ConsumerRecord<?, ?> recordOf(BatchListenerFailedException failure) {
     ConsumerRecord<?, ?> named = failure.getRecord();
     int index = failure.getIndex();
@@ -224,10 +221,7 @@ final class Delivery implements Acknowledgment, TransactionSynchronization {
   }
 
   /**
-   * Passes an acknowledgment to the container, or defers it while the transaction is open. If the
-   * acknowledgment is late, so that inbox rows must be written for it, it is also deferred until
-   * the listener has returned. That write needs a new transaction, and during a callback of the
-   * commit the finished transaction still holds its connection.
+   * Passes an acknowledgment to the container, or defers it while the transaction is open. <p>A late acknowledgment (see {@link #beforeLateAcknowledgment}) is deferred further, until the listener has returned. Its inbox rows must be written again, in a new transaction. Before the listener returns, the acknowledgment may come from a callback of the commit, during which the finished transaction still holds its connection.
    */
   private synchronized void send(int count, Runnable acknowledgment) {
     acknowledged = Math.max(acknowledged, count);

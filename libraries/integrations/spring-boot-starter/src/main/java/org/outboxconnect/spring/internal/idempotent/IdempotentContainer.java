@@ -43,13 +43,13 @@ import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.util.function.SingletonSupplier;
 
-/** A listener container that calls {@code Idempotent} methods. */
+/** Wraps a Spring Kafka listener container whose listener calls {@code @Idempotent} methods. */
 final class IdempotentContainer {
   final AbstractMessageListenerContainer<?, ?> container;
   final Map<Method, InboxBinding> bindings;
 
   /**
-   * The listener's main container if this one reads a retry or dead-letter topic; otherwise null.
+   * The listener's <i>main container</i>, which reads the listener's original topics. This field is set only if this container reads a retry or dead-letter topic, and is null in the main container itself.
    */
   final @Nullable IdempotentContainer main;
 
@@ -98,8 +98,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the
-   * records of each call available for the inbox.
+   * Replaces the container's listener with a wrapper from {@link ListenerAdapters}, which makes the records of each call available to {@link InboxAdvice}. That advice writes their inbox rows.
    */
   void install() {
     SpringInternals.CONSUMER_FACTORY.verify();
@@ -152,9 +151,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Returns where a record was first delivered. The record's retry headers are used only if they
-   * name a topic of the main container, because a forwarded record can still carry the retry
-   * headers of another listener.
+   * Returns the position that a record had before any move to a retry topic. Spring Kafka stores that position in retry headers. This method trusts those headers only if they name a topic of the main container, because a forwarded record can still carry the retry headers of another listener.
    */
   Origin originOf(ConsumerRecord<?, ?> record) {
     Origin retried = main == null ? null : Origin.ofRetry(record);
@@ -195,7 +192,7 @@ final class IdempotentContainer {
   }
 
   /**
-   * Describes what this container reads, once for each of its SQL inboxes. Before old inbox rows
+   * Describes what this container reads, once for each of its methods whose inbox is in an SQL database. Before old inbox rows
    * are pruned, these descriptions are used to check that Kafka cannot redeliver the records. A
    * container without a group is checked like a group that has no committed offsets.
    */

@@ -41,13 +41,9 @@ import org.springframework.kafka.retrytopic.DestinationTopic;
 import org.springframework.kafka.retrytopic.DestinationTopicResolver;
 
 /**
- * Finds the {@link Idempotent} methods. It adds {@link InboxAdvice} to their beans after the
- * transaction advice, so that the inbox is written inside the transaction. This class is a bean
- * post-processor because an advisor bean cannot guarantee that order. It then gives each method's
- * {@code @KafkaListener} a container post-processor, which installs the inbox in the listener's
- * containers.
+ * Finds the {@link Idempotent} methods, and connects them to the inbox in two steps. <p>First, this class adds {@link InboxAdvice} to their beans after the transaction advice, so that the inbox rows are written inside the transaction. It does so as a bean post-processor, because the alternative, an advisor bean, cannot guarantee that order. <p>Second, it gives each method's {@code @KafkaListener} a container post-processor. That post-processor wraps the listener of each container, so that the advice gets the records of each call.
  */
-@SuppressWarnings("serial") // Spring never serializes a post-processor
+@SuppressWarnings("serial") // The superclass is Serializable, but is never serialized.
 final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProcessor
     implements AnnotationEnhancer, IdempotentConsumers, SmartLifecycle {
   private static final String POST_PROCESSOR = "containerPostProcessor";
@@ -70,7 +66,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
         new DefaultPointcutAdvisor(
             new AnnotationMatchingPointcut(null, Idempotent.class, true), new InboxAdvice());
     setProxyTargetClass(true);
-    // run before Spring Kafka's post-processor, so that it sees the bean with the advice
+    // Run before Spring Kafka's bean post-processor, so that Spring Kafka gets the proxy that already has InboxAdvice.
     setOrder(Ordered.LOWEST_PRECEDENCE - 1);
   }
 
@@ -122,8 +118,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
     }
     requireDistinctIds(methods);
     methods.forEach(each -> claimed.add(each.method));
-    // Register each post-processor only once, because Spring Kafka calls this enhancer again for
-    // each method that the listener method overrides.
+    // Register only one container post-processor for each listener. Spring Kafka can call apply() several times for the same listener, once more for each method that the listener method overrides.
     String name =
         beanNames.computeIfAbsent(
             List.of(methods, Arrays.deepToString(attributes.values().toArray())),
@@ -153,9 +148,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Checks the listeners at a time when their containers exist, and none has started. The check
-   * uses this lifecycle method instead of an application event, because such an event can also come
-   * from a child context.
+   * Checks the listeners. Spring calls this method when the listener containers exist, but before any of them has started. An application event would be the alternative trigger, but such an event can also come from a child context.
    */
   @Override
   public void start() {
@@ -220,8 +213,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Installs the inbox in the containers of one listener. It gets the main container first, and
-   * then those of the retry topics, which share that inbox.
+   * The container post-processor of one {@code @KafkaListener}, which connects that listener's containers to the inbox. Spring Kafka first passes it the main container, which reads the listener's own topics. The containers of the retry topics follow, and share the main container's inbox.
    */
   private final class Listener
       implements ContainerPostProcessor<
@@ -248,8 +240,9 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
               container, main == null ? bind(container.getGroupId()) : main.bindings, main);
       hooked.install();
       main = main == null ? hooked : main;
-      if (hasStarted) { // a lazy or prototype bean creates its container after start() has checked
-        // the others
+      if (hasStarted) {
+        // Check this container separately. It belongs to a lazy or prototype bean, and was created
+        // after start() had checked the other containers.
         checks.check(List.of(hooked), containers);
       }
       containers.add(hooked);
@@ -289,8 +282,7 @@ final class IdempotentListeners extends AbstractBeanFactoryAwareAdvisingPostProc
   }
 
   /**
-   * Whether the container reads the dead-letter topic of a retry chain. Pruning ignores such a
-   * container, because its handler applies nothing, and its topic may keep records forever.
+   * Whether the container reads the dead-letter topic that follows a listener's retry topics. Old inbox rows are normally pruned only if Kafka cannot redeliver their records to any container. That check ignores a dead-letter container, because its handler applies no records, and its topic may keep records forever.
    */
   private boolean readsDeadLetters(IdempotentContainer each) {
     String mainId = each.container.getMainListenerId();

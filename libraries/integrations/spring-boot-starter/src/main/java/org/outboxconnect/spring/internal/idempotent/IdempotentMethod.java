@@ -46,8 +46,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * A validated {@link Idempotent} method. The constructor refuses any declaration that could lose or
- * repeat an effect.
+ * A validated {@link Idempotent} method. The constructor refuses a method that is declared in such a way that its work for a record could be lost or done twice.
  */
 final class IdempotentMethod {
   private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
@@ -96,8 +95,7 @@ final class IdempotentMethod {
   }
 
   /**
-   * Whether the method has a listener container. It is false for a {@code @KafkaHandler} whose
-   * class is not a listener.
+   * Whether the method has a listener container. It is false for a {@code @KafkaHandler} whose class has no {@code @KafkaListener}.
    */
   boolean hasContainer() {
     return Stream.of(method, beanClass)

@@ -39,8 +39,7 @@ import org.springframework.util.ClassUtils;
  * Connects one {@code @Idempotent} method to its inbox under one consumer name, and derives the IDs
  * under which its records are stored there.
  *
- * @param replays derives a new ID for an event that a replay sends again for this consumer, so that
- *     the event is applied once more
+ * @param replays used only to derive the IDs of replayed events. In a replay, an operator has past events published again. If the replay is addressed to this consumer, each event gets a new ID, so that it is applied once more
  */
 record InboxBinding(
     IdempotentMethod method,
@@ -101,9 +100,9 @@ record InboxBinding(
     Optional<DataSource> source = DataSources.of(manager);
     if (source.isPresent()) {
       String schema = properties.getInbox().getSchema();
-      if (context.getBeanProvider(DataSource.class).stream().count()
-          > 1) { // With only one data source, nothing needs installing here, because the migrations
-        // at start cover the primary data source.
+      // With several data sources, install the inbox in the one that this method uses. A single
+      // data source needs no such step, because the migrations at startup cover the primary one.
+      if (context.getBeanProvider(DataSource.class).stream().count() > 1) {
         context
             .getBeanProvider(Migrations.class)
             .ifAvailable(migrations -> migrations.migrateInbox(source.get()));
@@ -138,8 +137,7 @@ record InboxBinding(
   }
 
   /**
-   * Returns the topic's name. If the topic is configured as a mirror of another topic, it also
-   * returns the name of that original topic.
+   * Returns the names under which the inbox may have recorded a topic's records. The first is the topic's own name. If the topic is configured as a mirror, that is, a copy of another topic, the name of that original topic follows.
    */
   Stream<String> namesOf(String topic) {
     return Stream.of(topic, mirroredTopics.getOrDefault(topic, topic)).distinct();
@@ -155,9 +153,7 @@ record InboxBinding(
     String key = method.idOf(arguments);
     List<UUID> ids =
         namesOf(origin.topic()).map(topic -> idIn(topic, key, record, origin)).distinct().toList();
-    // Watch for an ID that different records reuse, by comparing checksums of the records. If the
-    // ID comes from a business key (the id expression of @Idempotent), compare the listener methods
-    // instead. Real duplicates of such a key may differ in content, but they go to the same method.
+    // Warn if two different records have the same ID, because the second would be skipped as a duplicate. Records normally count as different if their checksums differ. If the ID comes from a business key (the id expression of @Idempotent), real duplicates may differ in content. Such records count as different only if they go to different listener methods.
     reused.note(
         ids.get(0),
         key == null ? checksum(record) : method.method.hashCode(),
@@ -169,9 +165,7 @@ record InboxBinding(
   }
 
   /**
-   * Whether an earlier release has recorded the record under a truncated ID. Releases up to 0.7.0
-   * lost digits when they parsed an {@code eventId} whose groups of digits do not have the lengths
-   * of a UUID's.
+   * Whether an earlier release has recorded the record under a truncated ID. A header {@code eventId} can look like a UUID, but have its hyphens in other positions. Releases up to 0.7.0 dropped digits when they parsed such a value.
    */
   boolean wasAppliedEarlier(
       ConsumerRecord<?, ?> record, IdempotentContainer container, @Nullable Object[] arguments) {
@@ -201,9 +195,7 @@ record InboxBinding(
   }
 
   /**
-   * Returns a record's ID under one name of its topic, from its business key, its event ID or its
-   * position. An ID from a position always uses the topic that was read, and never the name of a
-   * mirror's original topic. A mirror has its own offsets, so the same position in the original
+   * Returns a record's inbox ID for one of the topic names from {@link #namesOf}. The ID is derived from the business key, which is the value of the id expression of {@code @Idempotent}. Without that key, it is derived from the event ID, and without an event ID, from the record's position in Kafka. <p>An ID from a position always uses the topic that was read, and never the name of a mirror's original topic. A mirror has its own offsets, so the same position in the original
    * topic could belong to a different record.
    */
   private static UUID idIn(
@@ -217,7 +209,9 @@ record InboxBinding(
   }
 
   private static int checksum(ConsumerRecord<?, ?> record) {
-    int headerNames = 0; // included because a listener that requeues a record usually adds a header
+    // Include the header names in the checksum. A listener that sends a record back to its topic
+    // usually adds a header, which distinguishes the new record from a real duplicate.
+    int headerNames = 0;
     for (Header header : record.headers()) {
       headerNames +=
           ADDED_IN_TRANSIT.stream().anyMatch(header.key()::startsWith)
@@ -233,8 +227,7 @@ record InboxBinding(
   }
 
   /**
-   * Hashes a key or value that is a byte array, string, number or UUID. It returns 0 for any other
-   * class, whose hash code may differ between two copies.
+   * Hashes a key or value that is a byte array, string, number or UUID. It returns 0 for any other class, because two objects of such a class may have different hash codes even if they were deserialized from the same bytes.
    */
   private static int hash(@Nullable Object content) {
     if (content instanceof byte[] bytes) {

@@ -56,8 +56,7 @@ final class ListenerChecks {
   }
 
   /**
-   * Reports the {@link Idempotent} beans of a child context that lacks the starter. A child context
-   * inherits no post-processor, so nothing there reads the annotation.
+   * Reports the {@link Idempotent} beans of a child context that lacks the starter. A child context does not inherit the starter's bean post-processor, so the annotation has no effect there.
    */
   void checkChild(ListableBeanFactory child) {
     if (child.getBeanNamesForType(IdempotentListeners.class, false, false).length == 0
@@ -81,7 +80,9 @@ final class ListenerChecks {
       return type != null
           && Stream.of(ReflectionUtils.getAllDeclaredMethods(type))
               .anyMatch(method -> AnnotatedElementUtils.hasAnnotation(method, Idempotent.class));
-    } catch (RuntimeException unresolvable) { // a library's bean may refer to optional classes
+    } catch (RuntimeException unresolvable) {
+      // Skip a bean whose class cannot be inspected. A library's bean may refer to optional classes
+      // that are not on the class path.
       return false;
     }
   }

@@ -31,7 +31,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Ensures that under manual acknowledgment, only acknowledged records have inbox rows. The listener
+ * Ensures that in a container with a manual ack mode, only acknowledged records keep their inbox rows. An unacknowledged record is thus applied again when it is redelivered. The listener
  * method's own writes commit whether or not it acknowledges. They are not rolled back, because the
  * method may acknowledge later, or only every nth record, and a rollback would then lose those
  * writes.
@@ -46,8 +46,7 @@ final class ManualAcks {
   private static final Log LOG = LogFactory.getLog(ManualAcks.class);
 
   /**
-   * Matches the classes of frameworks whose transaction callbacks only manage their own resources,
-   * and never acknowledge.
+   * Matches the class names of frameworks' transaction callbacks. Those callbacks only manage the framework's own resources, and never acknowledge a record.
    */
   private static final Pattern FRAMEWORKS =
       Pattern.compile(
@@ -65,8 +64,7 @@ final class ManualAcks {
   private final boolean takesAcknowledgment;
 
   /**
-   * Whether the inbox rows of unacknowledged records are removed. A method that gets the
-   * acknowledgment only among its headers keeps its rows, except under {@code outbox.strict}. The
+   * Whether the inbox rows of unacknowledged records are removed. They are removed if the method has an {@code Acknowledgment} parameter. If the method can reach the acknowledgment only through the message headers, they are removed only under {@code outbox.strict}. The
    * reason is that such a method may take the headers for another purpose, never acknowledge, and
    * rely on the inbox rows alone to skip redelivered records.
    */
@@ -115,7 +113,7 @@ final class ManualAcks {
             .anyMatch(carrier -> carrier.isAssignableFrom(single));
   }
 
-  /** Returns the problem, if any, that makes even unacknowledged records keep their inbox rows. */
+  /** Returns a description of the problem, if there is one, that prevents this class from removing the inbox rows of unacknowledged records. */
   Optional<String> obstacle() {
     if (!takesAcknowledgment) {
       return Optional.of(
@@ -151,10 +149,10 @@ final class ManualAcks {
       } else {
         rollBack(ids, acknowledged);
       }
-    } else if (remove(
-        List.of(
-            UUID.randomUUID()))) { // Deleting a random ID changes nothing, but proves that the role
-      // may delete rows and that the transaction has not failed.
+    } else if (remove(List.of(UUID.randomUUID()))) {
+      // A callback may still acknowledge, so remove the rows only after the callbacks. The deletion
+      // of a random ID above is a test. It changes nothing, but proves that the role may delete
+      // rows and that the transaction has not failed.
       delivery.afterCallbacks(() -> removeAfterCallbacks(delivery, ids));
     } else {
       rollBack(ids, acknowledged);
@@ -162,14 +160,14 @@ final class ManualAcks {
   }
 
   /**
-   * Handles a transaction that is aborted because the method has caught an SQL error. It rolls back
-   * a single record, and fails a batch at its first unacknowledged record.
+   * Handles a transaction that is aborted because the method has caught an SQL error. If the method was given one record, the transaction is marked for rollback. If it was given a batch, the first unacknowledged record is reported as the failed record.
    */
   private static void rollBack(List<List<UUID>> ids, int acknowledged) {
     if (ids.size() == 1) {
       TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
-    } else if (acknowledged
-        > 0) { // if no record is acknowledged, the commit fails anyway, and with it the whole batch
+    } else if (acknowledged > 0) {
+      // This exception is needed only if some records are acknowledged. If none is, the whole batch
+      // has to fail, which happens anyway when the commit fails.
       throw new BatchListenerFailedException(
           "An SQL error has also undone the acknowledged records", acknowledged);
     }
@@ -236,9 +234,7 @@ final class ManualAcks {
   }
 
   /**
-   * Removes inbox rows, and returns false if the transaction has failed. If the database denies the
-   * DELETE, this method remembers that, because the privileges in a tenant's database cannot be
-   * checked at start. When the record is then retried, no removal is attempted, so the record keeps
+   * Removes inbox rows, and returns false if the transaction has failed. The DELETE privilege is normally checked at startup, but that is not possible for a tenant's database behind a routing data source. So if the database denies the DELETE here, this method remembers the denial and throws. When the record is then retried, no removal is attempted, so the record keeps
    * its inbox row.
    */
   private boolean remove(List<UUID> ids) {

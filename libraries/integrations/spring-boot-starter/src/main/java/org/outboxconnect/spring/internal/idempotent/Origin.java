@@ -8,7 +8,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.springframework.kafka.support.KafkaHeaders;
 
-/** Where a record was first delivered. */
+/** The position and the timestamp that a record had in its original topic, before any move to a retry topic. */
 record Origin(String topic, int partition, long offset, long timestamp) {
   static Origin of(ConsumerRecord<?, ?> record) {
     return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());

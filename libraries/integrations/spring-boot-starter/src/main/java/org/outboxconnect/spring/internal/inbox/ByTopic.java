@@ -7,9 +7,7 @@ import java.util.stream.Collectors;
 import org.outboxconnect.client.consumer.InboxMessage;
 
 /**
- * Passes each message of a redrive to the listeners of its topic. A {@link Subscription} combines
- * some topics with their listeners. The routing is needed because these subscriptions belong to one
- * Kafka group, and so share a dead-letter topic, which mixes the messages of all their topics.
+ * During a redrive, passes each dead letter to the listeners of its original topic. A {@link Subscription} combines some topics with their listeners. The given subscriptions belong to one Kafka group, and so share one dead-letter topic. That topic mixes the messages of all their topics, which is why each message has to be routed.
  */
 record ByTopic(List<Subscription> subscriptions) implements Dispatch {
 
