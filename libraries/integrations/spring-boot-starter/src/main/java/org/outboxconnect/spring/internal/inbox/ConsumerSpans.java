@@ -15,13 +15,11 @@ import org.outboxconnect.client.consumer.InboxMessage;
 import org.outboxconnect.client.consumer.MessageHandler;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** Runs each handler call in a consumer span. */
+/** Wraps each call of an inbox listener in a tracing span of the kind CONSUMER. */
 final class ConsumerSpans implements ConsumerRegistry.Tracing {
 
   /**
-   * The age above which an event starts a new trace that only links to the writer's trace, instead
-   * of continuing it. By that age, tracing back ends have stopped waiting for further spans of the
-   * writer's trace.
+   * The maximum age of an event whose span continues the writer's trace. The span of an older event starts a new trace, and only links to the writer's trace. The reason is that by then, tracing back ends have stopped waiting for further spans of the writer's trace.
    */
   private static final Duration ONE_TRACE = Duration.ofMinutes(1);
 
@@ -91,7 +89,9 @@ final class ConsumerSpans implements ConsumerRegistry.Tracing {
               .build();
       return span.addLink(new Link(writer));
     } catch (IllegalArgumentException zeroId) {
-      return span; // an invalid header must not fail the event
+      // The tracer has rejected an ID in the header traceparent. Return the span without a link,
+      // because an invalid header must not make the event fail.
+      return span;
     }
   }
 }

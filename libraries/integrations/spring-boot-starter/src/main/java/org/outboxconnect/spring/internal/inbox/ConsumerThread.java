@@ -5,7 +5,7 @@ import org.apache.commons.logging.LogFactory;
 import org.outboxconnect.client.consumer.ConsumerState;
 import org.outboxconnect.client.consumer.InboxConsumer;
 
-/** One run of an {@link InboxConsumer} on its own thread. */
+/** Runs an {@link InboxConsumer} on a thread of its own. An instance can be started only once. */
 final class ConsumerThread {
 
   private static final Log LOG = LogFactory.getLog(ConsumerThread.class);
@@ -21,8 +21,9 @@ final class ConsumerThread {
     this.consumer = consumer;
     this.creatingTopic = createTopic;
     thread = new Thread(() -> run(createTopic), "inbox-poll-" + subscription.name());
-    thread.setDaemon(
-        false); // a non-daemon thread keeps the JVM running if the application has no web server
+    // Use a non-daemon thread, so that the JVM keeps running even if the application has no web
+    // server.
+    thread.setDaemon(false);
   }
 
   void start() {

@@ -19,17 +19,14 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. Spring
- * Kafka sends the reply when the method returns. An ordinary listener's transaction has committed
- * by then, but the inbox transaction is still open, so the reply has to be deferred. A reply to one
- * of {@code outbox.kafka.topics} is written in the inbox transaction instead.
+ * Sends the reply of a {@code @SendTo} method after the inbox transaction has committed. That is the transaction that records the event in the inbox and in which the listener runs. Spring Kafka would send the reply as soon as the method returns. An ordinary listener's transaction has committed by then, but the inbox transaction is still open, so the reply has to be deferred. A reply to a topic that {@code outbox.kafka.topics} lists is not deferred, because it is written to the outbox in the inbox transaction.
  */
 final class DeferredReplies implements MethodInterceptor {
 
   private DeferredReplies() {}
 
   /**
-   * Defers the replies of a listener. A transactional template is left unchanged, because its Kafka
+   * Replaces a listener's reply template with a proxy that defers its sends. A {@code KafkaTemplate} that uses Kafka transactions is left unchanged, because its Kafka
    * transaction already commits after the database transaction.
    */
   static void install(MessagingMessageListenerAdapter<?, ?> adapter) {
@@ -52,10 +49,10 @@ final class DeferredReplies implements MethodInterceptor {
 
     TransactionSynchronizationManager.registerSynchronization(
         new TransactionSynchronization() {
+          // Send the reply in afterCompletion instead of afterCommit, because Spring skips
+          // afterCommit if another synchronization's callback has thrown.
           @Override
-          public void afterCompletion(
-              int status) { // Used instead of afterCommit, which is skipped if another callback
-            // throws.
+          public void afterCompletion(int status) {
             if (status == STATUS_COMMITTED) {
               send(call);
             }

@@ -9,26 +9,26 @@ import org.outboxconnect.client.consumer.MessageHandler;
 /** Passes a message to the listeners of one consumer, and describes what they require. */
 interface Dispatch extends MessageHandler {
 
-  /** Whether any listener takes the message. If none does, the message needs no inbox row. */
+  /** Whether any listener accepts the message. If no listener does, the message needs no inbox row. */
   default boolean handles(InboxMessage message) {
     return true;
   }
 
   /**
-   * Whether several threads may call the listeners. It is false for a {@code @KafkaListener}, whose
+   * Whether several threads may call the listeners at once, each for another record key. It is false for a {@code @KafkaListener}, whose
    * deserializers may be used by only one thread.
    */
   default boolean allowsParallelKeys() {
     return false;
   }
 
-  /** The transactions that the listeners ask for. */
+  /** Returns the transaction attributes that the listeners request with {@code @Transactional}. */
   Set<ListenerTransaction> transactions();
 
-  /** The transaction for a message. */
+  /** Returns the attributes of the transaction in which this message is applied. */
   ListenerTransaction transaction(InboxMessage message);
 
-  /** Returns the action that the listeners declare for a failure, if any. */
+  /** Returns the action, such as retrying or dead-lettering, that a listener's annotation specifies for this exception. The result is empty if no annotation names the exception. */
   default Optional<FailureAction> action(InboxMessage message, Throwable failure) {
     return Optional.empty();
   }

@@ -14,8 +14,7 @@ import org.outboxconnect.spring.internal.EventClass;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /**
- * The routes of a listener method. A route is a topic and an event type that the method handles,
- * and maps to the class into which those events are deserialized.
+ * Decides which events a listener method receives, and into which class each is deserialized. A <i>route</i> is a topic together with an event type that the method handles. This class maps each route to an event class.
  */
 final class EventRoutes {
 
@@ -30,7 +29,7 @@ final class EventRoutes {
   /**
    * Derives the routes of a listener method, and refuses invalid ones.
    *
-   * @param parameter the class of the event parameter; {@code byte[]} if there is none
+   * @param parameter the class of the event parameter; {@code byte[]} if the method has no event parameter
    * @param refuse creates the exception for an invalid method; its argument describes the problem,
    *     and completes a sentence that begins with the method's name
    */
@@ -64,8 +63,7 @@ final class EventRoutes {
     }
     for (Class<?> each : subtypes.of(parameter)) {
       Optional<EventClass> event = EventClass.of(each);
-      // If a subtype inherits its event type, deserialize its events as the supertype. The event
-      // type does not identify the subtype then, so only the JSON mapper can choose it.
+      // A subtype can inherit its event type from the @AggregateEvent annotation of a supertype. The event type then does not identify the subtype. So deserialize such events as the supertype, and let the JSON mapper choose the subtype from the payload.
       Class<?> readAs =
           event
               .flatMap(EventClass::typeInheritedFrom)
@@ -93,8 +91,7 @@ final class EventRoutes {
   }
 
   /**
-   * Refuses a parameter class that shares its inherited event type with a sibling class, whose
-   * events would be delivered as this class too.
+   * Refuses a parameter class that inherits its event type from a supertype, if a sibling class has the same event type. The sibling's events would also be deserialized as the parameter class, and passed to the listener method.
    */
   private void requireOwnType(Class<?> parameter, String declaredType, Subtypes subtypes) {
     EventClass event = EventClass.of(parameter).orElse(null);
@@ -144,15 +141,12 @@ final class EventRoutes {
     return classes.keySet().stream().map(Route::topic).collect(Collectors.toSet());
   }
 
-  /** Returns the class as which a message is read; null if the method does not take the message. */
+  /** Returns the class into which a message is deserialized; null if no route of the listener method matches the message. */
   @Nullable Class<?> classOf(InboxMessage message) {
     Class<?> any = classes.get(new Route(message.topic(), null));
-    String javaType =
-        message
-            .headers()
-            .get(
-                "__TypeId__"); // a KafkaTemplate's JSON serializer puts the payload's class name in
-    // this header
+    // The JSON serializer of a KafkaTemplate puts the payload's class name in the header
+    // __TypeId__. If the message has no event type, the simple name of that class is used instead.
+    String javaType = message.headers().get("__TypeId__");
     String type =
         message.eventType() == null && javaType != null
             ? javaType.replaceFirst(".*[.$]", "")
@@ -161,8 +155,7 @@ final class EventRoutes {
   }
 
   /**
-   * Finds an event type that one of this method's event classes lists in {@code formerTypes}, and
-   * that the other listener method reads as a different event class.
+   * Finds the old name of an event type that has been reused for another event class. An event class lists its old names in {@code @AggregateEvent.formerTypes}. The result is such a name of one of this method's event classes, if the other listener method deserializes events of that name into a different event class.
    */
   Optional<String> reusedFormerType(EventRoutes other) {
     return classes.entrySet().stream()

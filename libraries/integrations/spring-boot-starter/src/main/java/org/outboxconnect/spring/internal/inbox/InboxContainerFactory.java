@@ -37,10 +37,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. It lets the application's
- * default factory build a container, and takes the listener and the settings from that container
- * without ever starting it. This way, the default factory's converter, filter and settings still
- * apply.
+ * Runs {@code @KafkaListener} methods on an {@link InboxConsumer}. For each listener, this class first lets the application's default container factory build an ordinary Spring Kafka container. That container is never started. It only supplies the message listener and the settings, so that the default factory's converter, filter and settings still apply.
  */
 final class InboxContainerFactory
     implements KafkaListenerContainerFactory<MessageListenerContainer> {
@@ -107,8 +104,7 @@ final class InboxContainerFactory
   }
 
   /**
-   * Returns the transaction that an endpoint asks for. All {@code @KafkaHandler} methods of a class
-   * must agree, since any of them may get a record.
+   * Returns the transaction attributes that an endpoint's listener requests with {@code @Transactional}. All {@code @KafkaHandler} methods of a class must request the same attributes, because the transaction begins before Spring Kafka chooses the method for a record.
    */
   private ListenerTransaction transaction(KafkaListenerEndpoint endpoint) {
     if (!(endpoint instanceof MethodKafkaListenerEndpoint<?, ?> annotated)) {
@@ -165,9 +161,9 @@ final class InboxContainerFactory
       DeferredReplies.install(replying);
     }
     Method method = endpoint.getMethod();
-    if (method
-        == null) { // the listener is a class with @KafkaHandler methods, so there is no single
-      // method to check
+    // The method is null if the listener is a class with @KafkaHandler methods. There is then no
+    // single method whose parameters could be checked.
+    if (method == null) {
       return;
     }
     if (List.of(method.getParameterTypes()).contains(Consumer.class)) {

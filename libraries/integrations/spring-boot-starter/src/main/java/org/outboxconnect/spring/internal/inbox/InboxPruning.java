@@ -21,7 +21,7 @@ import org.outboxconnect.spring.internal.KafkaClientSettings;
 import org.outboxconnect.spring.internal.OutboxProperties;
 import org.springframework.context.ApplicationContext;
 
-/** Prunes the inbox of the starter's consumers and of those that {@link InboxSource} beans name. */
+/** The housekeeping job that deletes old inbox rows. It covers the consumers that the starter manages, and any further consumers that the application declares with {@link InboxSource} beans. */
 final class InboxPruning implements HousekeepingTask {
 
   private static final String SERVERS = "bootstrap.servers";
@@ -84,16 +84,14 @@ final class InboxPruning implements HousekeepingTask {
             subscriptions.isEmpty() && !readers.isEmpty() ? Set.of() : dataSources.get());
     readers.forEach(reader -> databases.add(reader.database()));
     for (DataSource database : databases) {
-      pruner(kafka, sources, database)
-          .prune(); // if pruning is unsafe, the pruner deletes nothing and logs the reason
+      // If pruning is unsafe, the pruner deletes nothing and logs the reason.
+      pruner(kafka, sources, database).prune();
     }
   }
 
   /**
    * Whether the Kafka cluster of an {@code @Idempotent} listener could redeliver events whose inbox
-   * rows would be pruned. If so, it logs the reasons. A listener that reads another cluster than
-   * the pruner needs this separate check, because a topic of the same name has its own retention
-   * there.
+   * rows would be pruned. If so, this method logs the reasons. The pruner itself checks only one Kafka cluster. A listener that reads a different cluster needs this separate check, because a topic of the same name can have a different retention in that cluster.
    */
   private boolean canBeRedelivered(Reader reader) throws SQLException {
     List<PruneReason> reasons =

@@ -30,11 +30,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Tells the {@link ListenerGuard} which database and isolation level a transactional method or a
- * transaction template asks for. The guard fails a listener if its inbox transaction cannot provide
- * them. This class wraps parts of the application's beans, because Spring has no callback for
- * joining a transaction. Spring's {@code validateExistingTransaction} is not used, because it would
- * affect the application's other transactions too.
+ * Reports to the {@link ListenerGuard} which database and isolation level a transactional method or a transaction template requests. An inbox listener runs in a transaction that the starter has already begun, and the methods and templates that the listener calls join that transaction. The guard fails the listener if that transaction cannot provide what they request. Spring has no callback for joining a transaction, so this class wraps the attribute sources of the application's transaction interceptors, and the transaction managers of its templates. Spring's setting {@code validateExistingTransaction} is not an alternative, because it would affect the application's other transactions too.
  */
 final class JoinObserver implements BeanPostProcessor {
 
@@ -92,8 +88,7 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Whether the bean is a Spring Data repository factory. Other factory beans are not asked for
-   * their products, because asking might create them.
+   * Whether the bean is a Spring Data repository factory. For such a factory bean, the caller inspects the repository that it produces. The objects of other factory beans are not inspected, because requesting such an object might create it.
    */
   private static boolean isRepositoryFactory(Object bean) {
     return ClassUtils.getAllInterfacesAsSet(bean).stream()
@@ -107,8 +102,7 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Observes a bean and, if it is a proxy, its interceptors and its target. A Spring Data
-   * repository has an interceptor of its own, which is not a bean.
+   * Observes a bean and, if it is a proxy, its interceptors and its target. The interceptors must be taken from the proxy, because a Spring Data repository has a transaction interceptor of its own, which is not a bean.
    */
   private void inspect(Object bean) {
     if (bean instanceof Advised proxy) {
@@ -120,8 +114,7 @@ final class JoinObserver implements BeanPostProcessor {
   }
 
   /**
-   * Observes an object and the transaction templates in its fields, because a service usually
-   * creates its template in its constructor.
+   * Observes an object and the transaction templates in its fields. The fields are searched because a service usually creates its template in its constructor, so the template is not a bean.
    */
   private void inspectTarget(Object target) {
     observe(target);
@@ -136,7 +129,7 @@ final class JoinObserver implements BeanPostProcessor {
               TransactionOperations.class.isAssignableFrom(field.getType())
                   && !Modifier.isStatic(field.getModifiers()));
     } catch (IllegalStateException unresolvable) {
-      // Skip the fields, because a library's bean may refer to optional classes.
+      // Skip this bean's fields, because they cannot be listed. That happens if a library's bean has a field whose type is an optional class that is not on the class path.
     }
   }
 
@@ -194,8 +187,7 @@ final class JoinObserver implements BeanPostProcessor {
       String qualifier = requireNonNullElse(attribute.getQualifier(), "");
       if (qualifier.isEmpty()
           && SpringInternals.MANAGER_NAME.on(interceptor) instanceof String name) {
-        // Use the interceptor's default manager, which a repository's transactionManagerRef can
-        // set, for example.
+        // The method's annotation names no transaction manager, so use the interceptor's default manager. Spring Data's transactionManagerRef, for example, sets that default for a repository.
         qualifier = name;
       }
       TransactionManager manager =

@@ -17,8 +17,7 @@ import org.springframework.messaging.MessagingException;
 final class KafkaListenerHandler implements Dispatch {
 
   /**
-   * An acknowledgment that does nothing. The offset is committed after the transaction, whatever
-   * the method acknowledges.
+   * An acknowledgment that does nothing. The inbox consumer commits the offset after the database transaction, whether or not the listener method acknowledges the record.
    */
   private static final Acknowledgment IGNORED = () -> {};
 
@@ -27,7 +26,9 @@ final class KafkaListenerHandler implements Dispatch {
   private final MessageListener<Object, Object> listener;
   private final KafkaRecords records;
 
-  @SuppressWarnings("unchecked") // as in Spring Kafka, only the deserializers determine the types
+  // The cast of the listener cannot be checked. As in Spring Kafka's own containers, the types of
+  // keys and values depend only on the configured deserializers.
+  @SuppressWarnings("unchecked")
   KafkaListenerHandler(
       String group,
       MessageListener<?, ?> listener,
@@ -58,8 +59,7 @@ final class KafkaListenerHandler implements Dispatch {
       listener.onMessage(record, IGNORED, null);
     } catch (ListenerExecutionFailedException e) {
       Throwable thrown = e.getCause();
-      // Never apply noRollbackFor to a MessagingException or ConversionException. They come from
-      // converting the arguments, before the method is called.
+      // Rethrow the failure, unless noRollbackFor in the listener's @Transactional names the exception. A MessagingException or ConversionException is always rethrown, because it comes from converting the arguments, so the listener method has not run.
       if (thrown == null
           || thrown instanceof MessagingException
           || thrown instanceof ConversionException

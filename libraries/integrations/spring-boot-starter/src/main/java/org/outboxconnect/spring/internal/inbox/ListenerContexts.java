@@ -32,8 +32,7 @@ final class ListenerContexts {
   }
 
   /**
-   * Checks the transaction managers of a consumer, and installs an inbox in each of their databases
-   * other than the primary one.
+   * Checks the transaction managers that a consumer's listeners name. If a manager uses a database other than the application's primary database, this method also installs an inbox in that database.
    */
   synchronized void prepare(Dispatch dispatch) {
     if (prepared.add(transactions.dataSource(""))) {
@@ -60,8 +59,7 @@ final class ListenerContexts {
   }
 
   /**
-   * Returns the combined context of a consumer. The result is null if the consumer needs no
-   * context. Such a consumer may apply a whole poll in one transaction.
+   * Returns one context that opens all {@code MessageContext} beans, and then selects the transaction attributes of the message's listener. The result is null if there are no such beans and all listeners use the default attributes. Only a consumer without a context may apply a whole poll in one transaction.
    */
   @Nullable MessageContext of(Dispatch dispatch) {
     List<MessageContext> contexts =
@@ -73,8 +71,9 @@ final class ListenerContexts {
     return contexts.stream().reduce(ListenerContexts::nested).orElse(null);
   }
 
-  @SuppressWarnings(
-      "try") // the try statements only close their resources, and do not otherwise use them
+  // The compiler's warning is suppressed because the try statements exist only to close their
+  // resources, and never refer to them.
+  @SuppressWarnings("try")
   private static MessageContext nested(MessageContext outer, MessageContext inner) {
     return message -> {
       AutoCloseable first = outer.open(message);

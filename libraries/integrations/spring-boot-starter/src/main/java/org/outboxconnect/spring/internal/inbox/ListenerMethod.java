@@ -47,7 +47,7 @@ final class ListenerMethod {
   /**
    * Validates a listener method and reads its declarations.
    *
-   * @param placeholders resolves the placeholders in an attribute
+   * @param placeholders resolves Spring's property placeholders in the value of an annotation attribute
    * @param topicOf gives the topic of an event class
    * @throws IllegalStateException if the method cannot be a listener
    */
@@ -172,8 +172,7 @@ final class ListenerMethod {
   }
 
   /**
-   * Throws if this method accepts an event type as a former name of its event class, while the
-   * other method reads that type as a different event class. Both methods would then get events
+   * Throws if an old name of an event type has been reused. That is the case if this listener method's event class lists the name in {@code formerTypes}, while the other method deserializes events of that name into a different event class. Both methods would then get events
    * that are meant for only one of them.
    */
   void requireDistinctTypes(ListenerMethod other) {
@@ -192,8 +191,7 @@ final class ListenerMethod {
   }
 
   /**
-   * Whether the method takes a message. A message without an event type counts as taken, because it
-   * may be meant for this method, and so must not be skipped silently.
+   * Whether the listener method accepts a message. A message without an event type counts as accepted, because it may be meant for this method and must not be skipped silently. {@link #offer} throws for such a message if no event class can be found for it.
    */
   boolean takes(InboxMessage message) {
     return topics.contains(message.topic())
@@ -201,7 +199,7 @@ final class ListenerMethod {
         && (message.eventType() == null || routes.classOf(message) != null);
   }
 
-  /** Calls the method if it takes the message. */
+  /** Calls the listener method if it accepts the message. */
   void offer(InboxMessage message) throws Exception {
     if (!takes(message)) {
       return;

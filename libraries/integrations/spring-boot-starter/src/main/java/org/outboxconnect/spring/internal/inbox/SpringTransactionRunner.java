@@ -41,9 +41,10 @@ final class SpringTransactionRunner implements TransactionRunner {
   private final Map<String, Target> named = new ConcurrentHashMap<>();
   private final ListenerGuard guard = new ListenerGuard();
 
-  @SuppressWarnings(
-      "ThreadLocalUsage") // not static, because each application context needs its own; the value
-  // is removed after use
+  // The transaction manager and attributes that the method select has chosen for this thread. The
+  // ThreadLocal is not static, because each application context needs its own. It does not leak,
+  // because its value is removed after use.
+  @SuppressWarnings("ThreadLocalUsage")
   private final ThreadLocal<@Nullable Target> selected = new ThreadLocal<>();
 
   private record Target(
@@ -113,8 +114,7 @@ final class SpringTransactionRunner implements TransactionRunner {
   }
 
   /**
-   * Makes this thread begin transactions with the wanted attributes until the result is closed.
-   * Returns null if those are the default attributes.
+   * Makes {@link #run} use the wanted transaction manager and attributes on this thread, until the returned object is closed. Returns null if the wanted attributes are the defaults, because nothing has to change then.
    */
   @Nullable AutoCloseable select(ListenerTransaction wanted) {
     if (isSame(wanted, ListenerTransaction.UNDECLARED)) {
@@ -153,7 +153,7 @@ final class SpringTransactionRunner implements TransactionRunner {
     return resolve(manager).dataSource;
   }
 
-  /** Each database that has an inbox. */
+  /** Returns the data sources that have an inbox: the primary data source, and the data source of each transaction manager that a listener names. */
   Set<DataSource> dataSources() {
     Set<DataSource> all = new LinkedHashSet<>(List.of(dataSource("")));
     named.values().forEach(target -> all.add(target.dataSource));

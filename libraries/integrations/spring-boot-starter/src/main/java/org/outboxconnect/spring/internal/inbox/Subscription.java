@@ -12,8 +12,8 @@ import org.outboxconnect.spring.internal.CurrentMessages;
 /**
  * The topics that one consumer reads, and the listeners that apply their events.
  *
- * @param name the consumer's name in the inbox and its Kafka group
- * @param kafka the application's client settings; those that the consumer controls are replaced
+ * @param name the consumer's name in the inbox, which is also its Kafka {@code group.id}
+ * @param kafka the application's Kafka client settings. The constructor removes the deserializers and the auto-commit setting, which the inbox consumer controls, and sets {@code group.id} to the name
  */
 record Subscription(String name, Set<String> topics, Map<String, Object> kafka, Dispatch dispatch) {
 
@@ -41,8 +41,7 @@ record Subscription(String name, Set<String> topics, Map<String, Object> kafka, 
   }
 
   /**
-   * Returns the Kafka settings for one of the subscription's clients. Configured client and
-   * instance IDs get a suffix, because they must differ between clients.
+   * Returns the Kafka settings for one of the subscription's clients. If {@code client.id} or {@code group.instance.id} is configured, it gets a suffix, because these IDs must differ between clients.
    */
   Map<String, Object> kafka(String client) {
     Map<String, Object> settings = new HashMap<>(kafka);
@@ -53,7 +52,7 @@ record Subscription(String name, Set<String> topics, Map<String, Object> kafka, 
     return settings;
   }
 
-  /** Omits the settings, which may contain passwords. */
+  /** Returns the name and the topics. It omits the Kafka settings, which may contain passwords. */
   @Override
   public String toString() {
     return name + topics;

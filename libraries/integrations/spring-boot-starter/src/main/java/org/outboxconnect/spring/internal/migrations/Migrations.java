@@ -28,8 +28,7 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Finds the outbox and the inbox in the database, and applies their missing migrations, when the
- * bean is created.
+ * Finds the outbox and the inbox in the database, and applies their missing migrations. This happens once, when Spring creates this bean.
  */
 public final class Migrations implements InitializingBean {
 
@@ -38,7 +37,7 @@ public final class Migrations implements InitializingBean {
       Pattern.compile("(?:\"?([^\"]+?)\"?\\.)?\"?outbox\"?");
 
   /**
-   * The oldest outbox version that works without an upgrade. The starter uses nothing that a later
+   * The oldest version of the outbox's schema with which the starter works without an upgrade. The starter uses nothing that a later
    * version of the schema has added.
    */
   private static final int OLDEST_COMPLETE_OUTBOX = 18;
@@ -64,7 +63,7 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Whether the inbox's schema may have been derived from outbox.migrations.schema, because
-   * outbox.inbox.schema was not set. That choice considers only the primary database.
+   * outbox.inbox.schema was not set. A derived schema is chosen by looking at the primary database only, so {@link #requireSamePlace} has to check it for each additional database.
    */
   private volatile boolean isInboxPlaced;
 
@@ -80,7 +79,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Sets the topics that a connector has to accept. They appear in the {@code outboxctl install}
+   * Sets the topics that {@code outbox.kafka.topics} lists, which a connector has to accept. They are used only in the {@code outboxctl install}
    * command that error messages suggest.
    */
   public Migrations withTopics(List<String> explicitTopics) {
@@ -90,8 +89,7 @@ public final class Migrations implements InitializingBean {
 
   /**
    * Marks the migrations as not requested by the application, which is the case for an R2DBC
-   * application that does not set {@code outbox.migrations.schema}. They then perform only the
-   * first installation of a database, and a failure does not prevent the start.
+   * application that does not set {@code outbox.migrations.schema}. This class then performs only a database's first installation of the outbox and the inbox, and never upgrades an existing installation. A failure is logged, and does not prevent the application from starting.
    */
   public Migrations unrequested() {
     isRequested = false;
@@ -124,7 +122,7 @@ public final class Migrations implements InitializingBean {
       Optional<FirstService> ofNewOutbox = installation.firstService().filter(own -> !own.check());
       if (properties.getMigrations().isEnabled()) {
         migrateOutbox(ofNewOutbox.map(FirstService::record).orElse(NO_FOLLOW_UP));
-        // check again, because another service may have created the outbox in the meantime
+        // Check again that the outbox belongs to this service, because another service may have created it since the first check.
         ofNewOutbox.ifPresent(FirstService::check);
         migrateInbox(dataSource);
       }
@@ -160,7 +158,7 @@ public final class Migrations implements InitializingBean {
     return isOtherDatabase;
   }
 
-  /** Whether this start has migrated an outbox in PostgreSQL. */
+  /** Whether any migration was applied to an outbox in PostgreSQL during this start of the application. */
   public boolean hasChangedOutbox() {
     return hasChangedOutbox;
   }
@@ -220,13 +218,11 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Refuses an additional database, one other than the application's primary database, whose inbox
-   * is in another schema than the one chosen for the primary database. An application uses the same
-   * inbox schema in all its databases, so the additional database's existing inbox would be
-   * abandoned.
+   * Checks a database other than the application's primary database. Throws if that database already has an inbox in a schema that differs from the inbox schema of the primary database. An application uses the same inbox schema in all its databases, so it would abandon the existing inbox, and would no longer recognize duplicates of the events in it.
    */
-  @SuppressWarnings(
-      "ReferenceEquality") // the == skips the primary data source, for which the schema was chosen
+  // The comparison with == is intended. It skips the primary data source, which needs no check
+  // because the inbox schema was chosen for that database.
+  @SuppressWarnings("ReferenceEquality")
   private void requireSamePlace(DataSource database) {
     String schema = properties.getInbox().getSchema();
     if (!isInboxPlaced || schema == null || database == dataSource || !isPostgres(database)) {
@@ -247,8 +243,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Warns of publications that would send the installed tables to their subscribers. If this check
-   * fails, it gives no warning, because the migration that follows explains such a failure.
+   * Logs a warning if an existing PostgreSQL publication would include the tables that the migrations create, and so would replicate them to its subscribers. If the publications cannot be read, this method logs no warning, because the migration that follows explains such a failure.
    */
   private static void warnOfSubscribers(
       DataSource database, SchemaScripts scripts, @Nullable String schema) {
@@ -279,8 +274,7 @@ public final class Migrations implements InitializingBean {
   }
 
   /**
-   * Whether the installed version has everything that the starter uses. A failed upgrade is then
-   * only logged, because moving to a newer version of the starter must not require a database
+   * Whether the installed version has everything that the starter uses. If it has, the caller only logs a failed upgrade of the schema, because moving to a newer version of the starter must not require a database
    * administrator.
    */
   private static boolean worksWithoutUpgrade(
@@ -346,8 +340,7 @@ public final class Migrations implements InitializingBean {
     String name = scripts.name().toLowerCase(Locale.ROOT);
     warnOfSubscribers(database, scripts, schema);
     try {
-      // A follow-up is further SQL to run with the migration. Without one, call the overload that
-      // takes none, because only that overload also supports databases other than PostgreSQL.
+      // The function followUp supplies further SQL to run after each migration. If there is no such SQL, call the overload without that parameter, because only that overload also supports databases other than PostgreSQL.
       SchemaMigrator.Result result =
           NO_FOLLOW_UP.equals(followUp)
               ? SchemaMigrator.migrate(database, scripts, schema)
@@ -377,8 +370,8 @@ public final class Migrations implements InitializingBean {
             "Cannot migrate the %s. %s [Hint: with an administrator's URL of this database, run `%s`; or, for a new installation, create that schema and grant the role CREATE and USAGE on it; or set outbox.migrations.%s=false]"
                 .formatted(name, e.getMessage(), installCommand(database, scripts, schema), name),
             e);
-      } else if ("55P03"
-          .equals(e.getSQLState())) { // a lock timeout, whose message has its own hint
+      } else if ("55P03".equals(e.getSQLState())) {
+        // SQLSTATE 55P03 is a lock timeout. Add no hint, because its message already has one.
         throw new IllegalStateException(
             "Cannot migrate the %s. %s".formatted(name, e.getMessage()), e);
       }

@@ -17,9 +17,7 @@ import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
- * Decides which schema has the outbox or the inbox, if no property names it exactly. An outbox or
- * inbox that is in use must stay in use: a second outbox would have no relay, and in a second inbox
- * every event would look new.
+ * Decides in which schema the application finds its outbox or inbox, if {@code outbox.table} or {@code outbox.inbox.schema} does not name the schema. The application must keep the outbox and the inbox that it already uses. A second outbox would have no relay, and a second inbox would not recognize duplicates of the events that were applied before.
  *
  * @param versions the installed version of the outbox or the inbox, for each schema that has it
  * @param path the connection's search path
@@ -67,8 +65,7 @@ record Placement(SchemaPart part, Map<String, Integer> versions, List<String> pa
   }
 
   /**
-   * Refuses to install in the preferred schema while another schema has an installation. This
-   * application may have used that installation under an earlier setting.
+   * Throws if a new outbox or inbox would be created in the preferred schema, which {@code outbox.migrations.schema} names, although another schema already has one. This application may have used the existing installation before that property was set or changed.
    */
   void requireNoSecond(String preferred) {
     boolean wouldInstall = found().isEmpty() && !homes().contains(preferred);

@@ -85,8 +85,7 @@ final class HealthCheck {
       return PostgresAdmin.withOutbox(
           dataSource, properties.quotedTable(), TIMEOUT, outbox -> describe(outbox, details));
     } catch (SQLException | StoreAdminException e) {
-      // Stay up if the status is unreadable. A role that only writes events is not allowed to read
-      // the status, and Boot's own db health indicator reports a database outage.
+      // Do not report DOWN just because the outbox's status cannot be read. One cause is a role that only writes events, and is not allowed to read the status. Another cause is a database outage, which Spring Boot's own health indicator "db" already reports.
       if (!(e instanceof StoreAdminException store
           && store.kind() == StoreAdminException.Kind.INPUT)) {
         details.put("problem", "outbox_status is unreadable");
@@ -122,8 +121,7 @@ final class HealthCheck {
   }
 
   /**
-   * Returns what is wrong with the outbox, by the rule names of {@code outboxctl doctor}. It omits
-   * the finding that the outbox needs a repair, because the health detail {@code problem} already
+   * Returns the outbox's problems. Each key is the name of the {@code outboxctl doctor} rule that reports the problem. The result omits the finding that the outbox needs a repair, because the health detail {@code problem} already
    * reports that.
    */
   private static Map<String, String> findings(String table, OutboxAdmin.Status status) {

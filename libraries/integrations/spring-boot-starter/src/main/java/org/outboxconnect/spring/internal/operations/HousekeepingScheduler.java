@@ -21,10 +21,7 @@ import org.outboxconnect.sql.SqlMigrator;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Runs each job once per interval across all instances, one job at a time and on one connection.
- * The instances wake at the same multiples of the interval since the epoch. The instance that gets
- * a job's advisory lock keeps the lock for two seconds, so that the other instances fail to get it,
- * and then runs the job. If the instances' clocks differ by more than two seconds, or if a long job
+ * Schedules the housekeeping jobs, so that in each interval only one instance of the application runs each job. An instance runs one job at a time, and uses one connection. All instances wake at the same moments, which are the multiples of the interval since the epoch, and try to take each due job's advisory lock. The instance that gets the lock holds it for two seconds, so that the other instances fail to get it. That instance then releases the lock and runs the job. If the instances' clocks differ by more than two seconds, or if a long job
  * has delayed an instance, a job can run twice, which is harmless.
  */
 final class HousekeepingScheduler implements SmartLifecycle {
@@ -108,15 +105,15 @@ final class HousekeepingScheduler implements SmartLifecycle {
       LOG.warn(
           "Skipped housekeeping, because the database is unavailable (SQLSTATE %s)"
               .formatted(e.getSQLState()));
-    } catch (RuntimeException e) { // log only the class, as the message may contain the URL
+    } catch (RuntimeException e) {
+      // Log only the exception's class, because its message may contain the database's URL.
       LOG.warn("Skipped housekeeping, because the data source threw " + e.getClass().getName());
     }
     return List.of();
   }
 
   /**
-   * Returns the jobs whose advisory locks this instance has won, after holding those for {@code
-   * holdMillis}. The locks belong to a transaction, so that they also work through PgBouncer.
+   * Tries to take the advisory lock of each due job, holds the locks for {@code holdMillis}, and releases them. Returns the jobs whose lock this instance got. The locks are transaction-level locks, so that they also work through PgBouncer.
    */
   private static List<Job> lock(Connection connection, List<Job> due, long holdMillis)
       throws SQLException, InterruptedException {

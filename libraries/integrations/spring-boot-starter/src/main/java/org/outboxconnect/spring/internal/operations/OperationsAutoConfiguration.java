@@ -46,8 +46,7 @@ public final class OperationsAutoConfiguration {
   private static final Duration MARK_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema,
-   * because it would have tables but no Flyway history.
+   * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway has run. In the opposite order, Flyway would find a schema with tables but without a Flyway history, and would refuse it.
    */
   @Bean
   @Lazy(false)
@@ -66,9 +65,7 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Creates the reminder that a DBA has to run the admin scripts after the outbox was migrated. The
-   * reminder is never logged with the embedded relay, which needs no DBA and checks its own
-   * privileges.
+   * Creates the bean that logs a reminder after the outbox was migrated. The reminder says that a DBA has to run the scripts in {@code schema/admin}, which set up the roles, the publication and the slot. It is never logged if the application runs the embedded relay, which needs no DBA and checks its own privileges.
    */
   @Bean
   @Lazy(false)
@@ -81,9 +78,7 @@ public final class OperationsAutoConfiguration {
   }
 
   /**
-   * Verifies at start that {@link StatementHook}, which runs an action before each SQL statement,
-   * works. The starter needs the hook, and so verifies it, only on a database other than PostgreSQL
-   * or with a routing data source.
+   * Verifies at startup that {@link StatementHook} works. That hook runs an action before each SQL statement. The starter needs the hook only on a database other than PostgreSQL, or with a routing data source. In all other cases, the check is skipped.
    */
   @Bean
   @Lazy(false)

@@ -24,7 +24,7 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
-/** Migrations and housekeeping for an application that has R2DBC, and no DataSource. */
+/** Configures migrations and housekeeping for an application that uses R2DBC and has no DataSource. */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
@@ -39,8 +39,7 @@ import org.springframework.util.StringUtils;
 public final class ReactiveOperationsAutoConfiguration {
 
   /**
-   * Applies the migrations after Flyway has run. If they ran first, Flyway would refuse the schema,
-   * because it would have tables but no Flyway history.
+   * Creates the bean that applies the outbox and inbox migrations, after the application's Flyway has run. In the opposite order, Flyway would find a schema with tables but without a Flyway history, and would refuse it.
    */
   @Bean
   @Lazy(false)
@@ -57,8 +56,7 @@ public final class ReactiveOperationsAutoConfiguration {
             properties,
             true,
             RelayProperties.isEmbedded(context.getEnvironment()));
-    // Unless outbox.migrations.schema is set, the migrations perform only a first installation, and
-    // their failure does not prevent the start. This keeps compatibility with earlier releases,
+    // Unless outbox.migrations.schema is set, the migrations only create a missing installation, and never upgrade an existing one. Their failure also does not prevent the application from starting. This keeps compatibility with earlier releases,
     // which started an R2DBC application without accessing its database.
     return properties.getMigrations().getSchema() == null ? migrations.unrequested() : migrations;
   }
@@ -95,9 +93,7 @@ public final class ReactiveOperationsAutoConfiguration {
   }
 
   /**
-   * Whether housekeeping cleans up the outbox, which the application has to ask for by setting a
-   * retention. Starters up to 0.6.0 delete no events of an R2DBC application, so the application
-   * may rely on keeping its events for a replay.
+   * Whether housekeeping deletes old events from the outbox. An R2DBC application has to request this by setting {@code outbox.housekeeping.retention}. It is not the default, because starters up to 0.6.0 delete no events of an R2DBC application. Such an application may rely on its old events, in order to publish them again.
    */
   private static boolean cleansOutbox(OutboxProperties properties, Environment environment) {
     if (!properties.getMigrations().isOutbox()) {

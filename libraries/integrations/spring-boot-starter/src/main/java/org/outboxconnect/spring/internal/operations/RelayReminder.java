@@ -13,9 +13,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
- * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was
- * migrated. The warning is logged as soon as something shows that the outbox is used. A service
- * that only listens gets no warning.
+ * Warns once that a DBA has to run the files in {@code schema/admin}, because the outbox was migrated. Those files set up the roles, the publication and the slot. The warning is logged only when there is a sign that the outbox is used, such as a bean that depends on a writer, or a committed event. A service that only consumes events gets no warning.
  */
 public final class RelayReminder implements SmartInitializingSingleton {
 
@@ -39,9 +37,7 @@ public final class RelayReminder implements SmartInitializingSingleton {
   }
 
   /**
-   * Notes that the outbox is used, and logs the warning if it is due. Call it for each committed
-   * event, because the check at start cannot detect an application that publishes only from lazy
-   * beans or through application events.
+   * Notes that the outbox is used, and logs the warning if it is needed and has not been logged yet. Call this method for each committed event. The check at startup is not enough, because it cannot detect an application that publishes only from lazy beans or through Spring's application events.
    */
   public void noteUse() {
     if (isDue.get() && isDue.getAndSet(false)) {

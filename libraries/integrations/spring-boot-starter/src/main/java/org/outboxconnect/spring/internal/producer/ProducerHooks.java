@@ -38,8 +38,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   private final Map<ProducerFactory<?, ?>, String> names = new WeakHashMap<>();
 
   /**
-   * The factories that count as used, because one of the application's beans has a field with a
-   * {@code KafkaTemplate} for them.
+   * The factories that the application appears to use. A factory counts as used if one of the application's beans has a field with a {@code KafkaTemplate} that sends through that factory.
    */
   private final Set<ProducerFactory<?, ?>> used = Collections.newSetFromMap(new WeakHashMap<>());
 
@@ -61,8 +60,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Hooks a bean's factories before its {@code @PostConstruct}, which may send. It also searches
-   * the fields, because a bean can create its own template.
+   * Hooks a bean's producer factories before the bean's {@code @PostConstruct} method runs, because that method may already send records. The bean's fields are searched too, because a bean can create a {@code KafkaTemplate} of its own.
    */
   @Override
   public Object postProcessBeforeInitialization(Object bean, String name) {
@@ -108,16 +106,14 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   private static List<ProducerFactory<?, ?>> factoriesOf(@Nullable Object object) {
     Collection<?> found = Collections.singleton(object);
-    if (object
-            instanceof
-            RoutingKafkaTemplate // read this template's routes, because its getProducerFactory()
-        // throws
+    // A RoutingKafkaTemplate has a map from topic patterns to factories. Read the factories from
+    // that map, because the template's getProducerFactory() throws.
+    if (object instanceof RoutingKafkaTemplate
         && SpringInternals.TEMPLATE_ROUTES.on(object) instanceof Map<?, ?> routes) {
       found = routes.values();
     } else if (object instanceof KafkaTemplate<?, ?> template) {
-      found =
-          Collections.singleton(
-              template.getProducerFactory()); // the factory is null if the template is a mock
+      // The factory is null if the template is a mock. The loop below skips a null element.
+      found = Collections.singleton(template.getProducerFactory());
     }
     List<ProducerFactory<?, ?>> factories = new ArrayList<>();
     for (Object each : found) {
@@ -130,9 +126,7 @@ public final class ProducerHooks implements BeanPostProcessor {
 
   /**
    * Adds a {@link Routing} to a factory as its first post-processor. The application's
-   * post-processors then wrap the routing, and so also see the sends that go to the outbox. A
-   * scoped proxy is skipped, because its scope creates each target factory as a bean, which is then
-   * hooked itself.
+   * post-processors then wrap the routing, and so also see the sends that go to the outbox. A factory that is a scoped proxy is skipped. Its scope creates each real factory as a bean, and that bean is hooked when it is created.
    */
   synchronized <K, V> void hook(ProducerFactory<K, V> factory, String name) {
     if (factory instanceof ScopedObject
@@ -152,7 +146,9 @@ public final class ProducerHooks implements BeanPostProcessor {
         .filter(processor -> !(processor instanceof Routing))
         .forEach(factory::addPostProcessor);
     ProducerSettingsProbe.addTo(factory);
-    factory.reset(); // close any producer that already exists, because it would bypass the outbox
+    // Close any producer that the factory has already created. Such a producer lacks the Routing,
+    // so its sends would bypass the outbox.
+    factory.reset();
   }
 
   /**
@@ -164,7 +160,7 @@ public final class ProducerHooks implements BeanPostProcessor {
         .forEach(type -> context.getBeansOfType(type).forEach((name, bean) -> hookAll(bean, name)));
   }
 
-  /** Returns the connections of all known factories, in the order of their names. */
+  /** Returns the Kafka connection settings of all known factories, sorted by the factories' names. */
   synchronized List<Connection> connections() {
     return names.keySet().stream()
         .map(this::connectionOf)
@@ -181,8 +177,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Returns a factory's producer settings, including those that a subclass adds when it creates a
-   * producer, such as its login.
+   * Returns a factory's producer settings, including the settings that a subclass of the factory adds when it creates a producer, such as credentials.
    */
   private static Map<String, Object> settingsOf(ProducerFactory<?, ?> factory) {
     Map<String, Object> settings = new HashMap<>(factory.getConfigurationProperties());
@@ -200,9 +195,7 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Whether a factory appears unused: it has no brokers, or has only Boot's default broker address
-   * and no bean of the application holds it. Boot creates a factory even if the application
-   * configures its brokers elsewhere.
+   * Whether a factory appears to be unused. That is the case if it has no brokers. It is also the case if it has only Spring Boot's default broker address, and no bean of the application has a template for it. Such a factory can exist because Boot creates one even if the application configures its brokers elsewhere.
    */
   synchronized boolean isIdle(Connection producer) {
     return replaced.isPlaceholder(producer)
@@ -222,14 +215,16 @@ public final class ProducerHooks implements BeanPostProcessor {
   }
 
   /**
-   * Updates the relay's Kafka settings from a producer that is about to send a listed topic. Throws
+   * Updates the relay's Kafka settings from a producer that is about to send to a topic in {@code outbox.kafka.topics}. Throws
    * {@link InvalidInputException} if the relay cannot send the records as this producer would,
    * because the producer has unsupported settings or uses another cluster.
    */
   void admit(ProducerFactory<?, ?> factory, Map<String, Object> settings) {
     ProducerPlugins.requireSupported(settings);
-    if (!replaced.hasChosen()) { // A bean is sending during its initialization, before the relay's
-      // connection has been chosen, so choose it here.
+    // The relay's connection is normally chosen when the application context starts. If a bean
+    // sends earlier, during its own initialization, create all factory beans and choose the
+    // connection here.
+    if (!replaced.hasChosen()) {
       context.getBeansOfType(ProducerFactory.class);
       choose(List.of());
     }

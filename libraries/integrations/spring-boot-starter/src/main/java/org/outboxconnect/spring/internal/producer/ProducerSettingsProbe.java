@@ -13,16 +13,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.kafka.core.ProducerFactory;
 
 /**
- * Captures the settings of the producer that this thread has just created. It is an interceptor
- * only because a new producer passes its settings to each of its interceptors. Those settings can
- * differ from the factory's, because a template that overrides settings copies the factory and its
- * post-processors.
+ * Captures the settings of the producer that this thread has just created. This class intercepts no records. It is registered as an interceptor only because a new producer passes its settings to each of its interceptors. Reading the settings from the producer factory would not be enough. A {@code KafkaTemplate} that overrides settings uses a copy of the factory, and the copy's post-processors still refer to the original factory.
  */
 public final class ProducerSettingsProbe implements ProducerInterceptor<Object, Object> {
   private static final String KEY = ProducerConfig.INTERCEPTOR_CLASSES_CONFIG;
   private static final ThreadLocal<@Nullable Map<String, Object>> LAST = new ThreadLocal<>();
 
-  /** Called by the producer. */
+  /** Kafka's producer calls this constructor by reflection. */
   public ProducerSettingsProbe() {}
 
   static void addTo(ProducerFactory<?, ?> factory) {
@@ -42,8 +39,7 @@ public final class ProducerSettingsProbe implements ProducerInterceptor<Object, 
   }
 
   /**
-   * Returns and clears the settings of the producer that this thread has just created, without this
-   * interceptor. Returns null if that producer does not have the interceptor.
+   * Returns and clears the settings of the producer that this thread has just created. This class is removed from their list of interceptors. Returns null if that producer was created without this interceptor.
    */
   static @Nullable Map<String, Object> take() {
     Map<String, Object> settings = LAST.get();
