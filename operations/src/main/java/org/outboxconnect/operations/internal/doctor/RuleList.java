@@ -14,13 +14,11 @@ import org.outboxconnect.operations.internal.cli.ExitCode;
 import org.outboxconnect.operations.internal.cli.Output;
 
 /**
- * Lists the rules of {@code doctor}, which are in the resource {@code rules.txt}. It also validates
- * the rule names in {@code --ignore}, which can include the rules of {@code outboxctl config
- * check}.
+ * Lists the rules of {@code outboxctl doctor}, which are in the resource {@code rules.txt}. This class also validates the rule names that the user passes to {@code --ignore}. That option also accepts the names of the rules of {@code outboxctl config check}.
  */
 final class RuleList {
 
-  /** One line of the list. */
+  /** One line of {@code rules.txt}, which describes one rule. */
   record Rule(String rule, String scope, String meaning) {}
 
   private RuleList() {}
@@ -34,8 +32,7 @@ final class RuleList {
   }
 
   /**
-   * Warns about each name in {@code --ignore} that is not a rule. This is not an error, because
-   * released versions accept any name, and scripts must keep working.
+   * Warns about each name in {@code --ignore} that is not a rule. An unknown name is not an error, because released versions of {@code outboxctl} accept any name, and scripts that pass such a name must keep working.
    */
   static void warnOfUnknown(Set<String> ignored, Output output) throws IOException {
     Set<String> unknown = new TreeSet<>(ignored);

@@ -8,14 +8,14 @@ import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreAdmin;
 
-/** The checks that apply to every store. */
+/** The checks of {@code outboxctl doctor} that apply to every kind of database. */
 final class StoreChecks {
   private static final String OUTDATED = "schema-outdated";
 
   private StoreChecks() {}
 
   /**
-   * Runs the checks, and passes on each finding at once. If a check throws, the caller therefore
+   * Runs the checks, and passes each finding to {@code findings} before the next check starts. If a check throws, the caller therefore
    * still has the earlier findings, which often show why that check has failed.
    */
   static void run(StoreAdmin store, Consumer<Finding> findings) {
@@ -37,17 +37,15 @@ final class StoreChecks {
 
   /**
    * Recommends an upgrade for each outdated schema. This is only advice, and does not affect the
-   * exit code, because events are still delivered with an earlier schema version. Delivery has to
-   * work in that state during every upgrade.
+   * exit code, because events are still delivered with an earlier schema version. Every upgrade runs with the earlier schema version for a while, so delivery has to work with that version.
    */
   static void versions(StoreAdmin store, Report report) {
     if (report.has(OUTDATED) || report.has("tables-missing")) {
       return;
     }
-    if (store
-        instanceof
-        PostgresAdmin
-            postgres) { // On PostgreSQL, all outboxes of an installation share one schema version.
+    if (store instanceof PostgresAdmin postgres) {
+      // On PostgreSQL, all outboxes of an installation share one schema version, so one check
+      // covers them all.
       if (postgres.isOutdated()) {
         adviseUpgrade(report, "the outbox", "");
       }

@@ -43,7 +43,7 @@ final class Deployment {
   private final List<Connector> existing = new ArrayList<>();
   private final Map<String, String> defaults = new LinkedHashMap<>();
 
-  /** The database settings that are changed in existing connectors. */
+  /** The database settings, such as the password, that the plan changes in existing connectors. */
   private final Map<String, String> changes = new LinkedHashMap<>();
 
   private boolean rereadsSecret;
@@ -78,7 +78,7 @@ final class Deployment {
   /**
    * Selects the connectors that count as this outbox's existing relay. A connector is unconfirmed
    * if its settings fit this outbox but could also refer to another database; see {@link Readers}.
-   * Such a connector counts only if something actually reads this outbox, and it is never changed.
+   * An unconfirmed connector counts only if the database shows an active reader: an active slot of this outbox, or a connected polling relay. {@code install} never changes an unconfirmed connector.
    */
   private void selectExisting() throws SQLException {
     boolean isPolling = target.relay() == Relay.POLLING;
@@ -162,7 +162,7 @@ final class Deployment {
     return render().stream().anyMatch(wanted -> existing(wanted).isEmpty());
   }
 
-  /** Whether the existing connectors and the new ones carry binary payloads and tombstones. */
+  /** Whether all of the outbox's connectors, both existing and new, can publish binary payloads and tombstones. */
   boolean carriesBytes() {
     return render().stream()
         .map(wanted -> existing(wanted).map(Connector::model).orElse(wanted.model()))
@@ -170,8 +170,7 @@ final class Deployment {
   }
 
   /**
-   * Plans the login role. The connector of an additional shard uses the same login as the existing
-   * connectors.
+   * Plans the login role with which the connectors connect to the database. If a connector is created for an additional shard, it uses the same login role as the existing connectors.
    */
   void planLogin(Login login) throws SQLException {
     changes.putAll(options.databaseSettings());
@@ -201,7 +200,7 @@ final class Deployment {
       changes.put(PASSWORD, password);
     } else if (takesLeftoverSlot() && !ConnectorModel.isReference(user)) {
       // The connector remains from an installation whose schema was dropped. The new installation
-      // can have different group roles, so plan the login's grants again.
+      // can have different group roles, so plan the grants to the connector's login role again.
       login.plan(user, null);
     }
     current.settings().entrySet().stream()
@@ -266,9 +265,7 @@ final class Deployment {
           "Connector %s stays on Debezium's class, because the worker has the previous plugin."
               .formatted(connector));
     } else {
-      // Remove the table filters, Debezium's guardrail.* settings and the heartbeat query.
-      // OutboxCdcSource does not need them. It ignores these settings, except that it rejects a
-      // table filter that excludes an outbox, which could happen when an outbox is added later.
+      // Move the connector from Debezium's PostgresConnector to OutboxCdcSource. Remove the table filters, Debezium's guardrail.* settings and the heartbeat query, because OutboxCdcSource does not need them. It would ignore these settings, with one exception: it rejects a table filter that excludes an outbox. A filter that was kept could exclude an outbox that is added later.
       result
           .config()
           .keySet()

@@ -44,8 +44,7 @@ record History(String table, boolean isFlyway) {
       """;
 
   /**
-   * Finds the history tables that record an installation's migrations. With several installations
-   * in the database, only a table in the same schema counts.
+   * Finds the history tables that record an installation's migrations. If the database has several installations, only a history table in this installation's schema counts.
    */
   static List<History> of(PostgresDatabase database, Migrations migrations) throws SQLException {
     boolean isOnly =
@@ -65,8 +64,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * The statements that add the missing entries, by version. If the user has recorded our
-   * migrations under versions or IDs of their own, the entries cannot be derived. In that case,
+   * Returns an INSERT statement for each migration that the history table lacks, keyed by the migration's version. If the user has recorded our migrations under Flyway versions or Liquibase IDs of their own, the versions or IDs for the missing entries are unknown. In that case,
    * this method refuses the command if any migration still has to be applied.
    */
   NavigableMap<Integer, String> missingEntries(PostgresDatabase database, Migrations migrations)
@@ -88,8 +86,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Deletes the entries of our migrations from the history table, unless the user has recorded them
-   * under versions or IDs of their own, or in one Flyway history with the application's migrations.
+   * Deletes the entries of our migrations from the history table. It deletes nothing if the user has recorded our migrations under versions or IDs of their own. It also deletes nothing from a Flyway history table that contains the application's migrations too.
    */
   void forget(PostgresDatabase database, Migrations migrations) throws SQLException {
     if (isDocumented(database, migrations)) {
@@ -124,9 +121,7 @@ record History(String table, boolean isFlyway) {
   }
 
   /**
-   * Returns the SQL condition that selects the entry of one migration. For Flyway it compares the
-   * checksum, because a migration of the user can have the same file name, but not the same
-   * checksum.
+   * Returns the SQL condition that selects the entry of one migration. For Flyway, the condition compares the checksum instead of the file name. One of the user's own migrations can have the same file name as ours, but not the same checksum.
    */
   private String condition(Migrations migrations, int version) {
     SchemaScripts.Script script = migrations.part().scripts().get(version - 1);

@@ -156,8 +156,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Tells the user which installation was chosen, if the database has several. This is only a
-   * warning, because a script must keep working when another service installs its outbox.
+   * Tells the user which installation was chosen, if the database has several. The command warns instead of failing, because a script that runs {@code install} must keep working after another service has installed its own outbox in the same database.
    */
   private static void warnOfOtherInstallations(Plan plan, Migrations chosen) throws SQLException {
     List<String> homes = Migrations.homes(plan.context().database(), SchemaScripts.OUTBOX);
@@ -169,8 +168,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * The repairs of an existing installation that precede the main plan, in order. Each can be
-   * planned only after the previous one is done.
+   * The repairs that an existing installation may need before {@code install} plans its other steps. They run in this order, and each repair can be planned only after the previous repair has been applied. {@code OWNERS} gives the tables and functions the same owner again. {@code RESTORE} registers the outboxes again after all tables were truncated. {@code DETACH} gives a copied database a slot name of its own. {@link Registration} plans all three.
    */
   private enum Correction {
     OWNERS,
@@ -249,8 +247,7 @@ public final class InstallCommand extends Subcommand {
 
   /**
    * Plans the outbox, its roles and its relay. Returns false if the outbox must first be repaired
-   * with {@code outboxctl recover}. The plan then ends after the schema upgrade, because that
-   * command needs the upgraded schema.
+   * with {@code outboxctl recover}. In that case, the plan ends after the schema upgrade. The upgrade is still planned because {@code recover} needs the upgraded schema.
    */
   private boolean planOutbox(Plan plan, OutboxSetup setup, Backups backups, Control control)
       throws SQLException {
@@ -325,9 +322,7 @@ public final class InstallCommand extends Subcommand {
       options.explicitTopics.topics().ifPresent(setup::planTopics);
     }
     if (adoption.isRequested()) {
-      // Plan the adoption, which forwards the inserts of the user's own table to this outbox,
-      // before the slot is created. If the database refuses the adoption, no slot is then left
-      // behind to retain WAL.
+      // The adoption forwards the inserts of the user's own table to this outbox. Plan it before the step that creates the slot. If the database refuses the adoption, the command then stops without leaving behind an unused slot that retains WAL.
       setup.planAdoption(adoption, printSql);
     }
     setup.planSlots(adoption);
@@ -404,8 +399,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether the connector that {@code config render} writes for the same options carries binary
-   * payloads and tombstones.
+   * Whether a connector with this command's options could publish binary payloads and tombstones. The method checks the configuration that {@code outboxctl config render} would print for those options.
    */
   private boolean wouldCarryBytes(Target target) {
     return render(target, Map.of()).stream().allMatch(each -> each.model().carriesBytes());
@@ -417,11 +411,7 @@ public final class InstallCommand extends Subcommand {
   }
 
   /**
-   * Whether an event trigger could refuse the DDL that a relay runs when it registers. If so,
-   * install prepares the write functions for that relay in advance. If {@code knowsRelay} is false,
-   * install does not create the connector, and the user may deploy a different kind of relay than
-   * install expects. Because the preparation could then be wrong, only a trigger that can raise an
-   * error counts in that case, and a trigger that merely audits does not.
+   * Whether a PostgreSQL event trigger could refuse the DDL that regenerates the write functions. A relay runs that DDL when it registers at its first start. If the result is true, {@code install} generates the write functions for that relay in advance. If {@code knowsRelay} is false, {@code install} does not create the connector, and the user may deploy a different kind of relay than expected. The functions generated in advance could then be the wrong ones. In that case, therefore, only an event trigger that can raise an error counts, and a trigger that merely audits DDL does not.
    */
   private static boolean mayRefuseDdl(PostgresDatabase database, boolean knowsRelay)
       throws SQLException {

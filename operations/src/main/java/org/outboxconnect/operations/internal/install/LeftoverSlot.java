@@ -20,9 +20,7 @@ import org.outboxconnect.schema.SchemaScripts;
 public final class LeftoverSlot {
 
   /**
-   * Finds the leftover slots: those whose publication is defined as admin/2_publication.sql creates
-   * it, but has lost all its tables. A slot does not record its publication, so only their common
-   * name connects the two.
+   * Finds the leftover slots. A slot is a leftover if its publication has no tables, but has the options that admin/2_publication.sql gives a publication. PostgreSQL does not record which publication is used with a slot, so the query pairs each slot with the publication of the same name.
    */
   private static final String SLOTS =
       """
@@ -54,8 +52,7 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Returns a hint on how to take over the leftover slots, if the database has those of exactly one
-   * outbox.
+   * Returns a hint that tells the user how to take over the leftover slots. The result is empty unless the database has leftover slots, and they all belonged to one outbox.
    */
   public static Optional<String> remedy(Context context) throws SQLException {
     PostgresDatabase database = context.database();
@@ -66,8 +63,7 @@ public final class LeftoverSlot {
   }
 
   static String remedy(Context context, Outbox outbox) throws SQLException {
-    // Include --connect in the hint if something is reading the slot. Only the settings of the
-    // reading connector then show which outbox the slot belongs to.
+    // Include --connect in the hint if something is reading the slot. In that case, install needs access to Kafka Connect, because only the settings of the connector that reads the slot show which outbox the slot belongs to.
     boolean needsConnect =
         context.hasConnect() || !outbox.slots(context.database(), "active").isEmpty();
     return "slot [%1$s] and its empty publication seem to remain from a schema that was dropped. If they were this outbox's, run `outboxctl install%4$s --slot %1$s --publication %2$s%3$s`"
@@ -92,8 +88,7 @@ public final class LeftoverSlot {
 
   /**
    * Whether an installation in this database has registered the slot, or has a registry that cannot
-   * be read. Such an installation may only have lost its publication's tables, which {@code
-   * recover} repairs.
+   * be read. In both cases, the slot does not count as a leftover. It may belong to an existing installation whose publication has merely lost its tables, and {@code outboxctl recover} repairs such a publication.
    */
   private static boolean isRegistered(PostgresDatabase database, String slot) throws SQLException {
     for (String home : Migrations.homes(database, SchemaScripts.OUTBOX)) {
@@ -116,10 +111,7 @@ public final class LeftoverSlot {
   }
 
   /**
-   * Whether the installation that this command works on has a record of the slot only because its
-   * migrations ran again, although none of its outboxes uses the slot. Migration V5 records an
-   * existing slot that has the default name, because it cannot tell a new installation from an
-   * upgrade.
+   * Whether an entry for the slot in {@code outbox_slots} must be ignored, because it can only be a side effect of the migrations. This happens when the migrations run again after the schema was dropped. Migration V5 cannot tell a new installation from an upgrade, so it records any existing slot that has the default name. The result is true if {@code home} is the schema that this command works on, and none of the outboxes in that schema uses the slot.
    */
   private static boolean isMigratedAgain(PostgresDatabase database, String home, String slot)
       throws SQLException {

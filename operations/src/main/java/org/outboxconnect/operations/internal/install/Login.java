@@ -22,8 +22,7 @@ import org.postgresql.util.PasswordUtil;
 
 /**
  * Plans the connector's login role and its password. Roles belong to the whole server, so {@code
- * install} changes only a role that it has created for this database. It generates a new password
- * for such a role only if it had generated the current one, and nothing uses the role.
+ * install} changes only a role that it has created for this database. It generates a new password for such a role only if it also generated the current password, and no connector or database session uses the role.
  */
 final class Login {
 
@@ -48,7 +47,7 @@ final class Login {
   /**
    * Prepares to add the steps for a login role to a plan.
    *
-   * @param isApplied false if the plan is only printed, for a DBA with other privileges
+   * @param isApplied false if the plan is only printed as a script for a DBA to run. The privileges of the current role are then not checked, because the DBA has different privileges.
    */
   Login(Plan plan, ConnectorOptions options, Relay relay, Roles roles, boolean isApplied) {
     this.plan = plan;
@@ -105,8 +104,7 @@ final class Login {
   }
 
   /**
-   * Chooses the name of the login role. It avoids the default name if that belongs to another
-   * database's connector, which must not get access.
+   * Chooses the name of the login role. It avoids the default name if a role with that name was created for the connector of another database. That connector must not get access to this database's outbox.
    */
   private String chooseRole(@Nullable String current) throws SQLException {
     String name = options.databaseSettings().getOrDefault("database.user", current);
@@ -130,12 +128,12 @@ final class Login {
   }
 
   /**
-   * Plans the role.
+   * Plans the steps that create or update the login role, and that grant it its privileges.
    *
    * @param current the role that an existing connector uses, if it is known
    * @param connectors all connectors of the Connect cluster, if a new connector is to be created;
    *     null if no connector is created
-   * @return the user and password keys of a connector
+   * @return the connector settings {@code database.user} and {@code database.password}
    */
   Map<String, String> plan(@Nullable String current, @Nullable List<Connector> connectors)
       throws SQLException {
@@ -233,9 +231,7 @@ final class Login {
   }
 
   /**
-   * Runs the statement that creates or alters the role, and refuses if another session has just
-   * created it. That session may be a concurrent {@code install}, and altering the role could
-   * replace the password that its connector uses.
+   * Runs the statement that creates or alters the role. If another database session has just created the role, this method fails instead of altering that role. The other session may be a concurrent {@code install}, and altering the role could replace the password that the connector of that {@code install} uses.
    */
   private void defineRole(String sql) throws SQLException {
     try {
@@ -252,8 +248,7 @@ final class Login {
 
   /**
    * Returns the PASSWORD clause. It normally contains a SCRAM verifier, which keeps the password
-   * out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so
-   * there it contains the password itself.
+   * out of the server's log. The hosted PostgreSQL service Neon does not accept a verifier, so on Neon the clause contains the password itself.
    */
   private String passwordClause(@Nullable String password) {
     if (password == null) {
@@ -305,9 +300,7 @@ final class Login {
   }
 
   /**
-   * Refuses if the current role may not grant REPLICATION. Before PostgreSQL 16, only a superuser
-   * may. Managed services have their own rules for who may, so this method tries the statement in a
-   * transaction that is rolled back.
+   * Refuses the command if the current role may not give the REPLICATION attribute to the login role. Before PostgreSQL 16, only a superuser may give that attribute, but managed services have their own rules. This method therefore finds out by trying the statement in a transaction that is rolled back.
    */
   private void requireMayGiveReplication(boolean exists) throws SQLException {
     if (database.holds("SELECT rolsuper FROM pg_roles WHERE rolname = current_user")) {
@@ -326,8 +319,9 @@ final class Login {
                 ? "have a superuser run `%s`, or use --relay polling".formatted(alter)
                 : "have a superuser run `CREATE ROLE %s LOGIN REPLICATION` and set its password, and put that into %s; or use --relay polling"
                     .formatted(name, VARIABLE));
-      } // Ignore any other failure of this trial. The plan's step reports it when it runs the
-      // statement.
+      }
+      // Ignore any failure other than a missing privilege. A step of the plan later runs the same
+      // statement, and reports the failure then.
     } finally {
       database.executeScript("ROLLBACK");
     }

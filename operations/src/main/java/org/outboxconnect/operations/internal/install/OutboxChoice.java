@@ -14,7 +14,7 @@ import org.outboxconnect.operations.internal.server.Outbox;
 import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Registry;
 
-/** Decides which outbox of an installation {@code install} works on. */
+/** Chooses the outbox that {@code outboxctl install} works on. One installation can have several outbox tables. */
 final class OutboxChoice {
 
   private static final String QUALIFY =

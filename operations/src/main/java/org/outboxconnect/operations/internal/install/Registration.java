@@ -14,9 +14,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.admin.PostgresAdmin;
 
 /**
- * Corrects a registry that does not describe this database, for example after the database was
- * copied or its tables were truncated. Commands make these corrections first, because every other
- * plan is derived from the registry.
+ * Corrects the table {@code outbox_registry} when it does not match this database, for example after the database was copied or its tables were truncated. The commands of {@code outboxctl} make these corrections first, because they plan all their other changes from the contents of the registry.
  */
 public final class Registration {
 
@@ -51,8 +49,7 @@ public final class Registration {
   }
 
   /**
-   * Refuses the command if the installation does not belong to its owner role, as can happen after
-   * a database restore.
+   * Refuses the command if the installation does not belong to its owner role, such as {@code outbox_owner_shop}. That can happen after a database restore.
    */
   public static void requireOwners(PostgresDatabase database) throws SQLException {
     Roles roles = Roles.find(database).orElse(null);
@@ -62,14 +59,13 @@ public final class Registration {
     }
   }
 
-  /** Registers the outboxes again after all tables were truncated. */
+  /** Plans to register the outboxes again if the registry is empty, as it is after a TRUNCATE of all tables. */
   public static void planRestore(Plan plan) throws SQLException {
     List<Outbox> lost = Registry.lost(plan.context().database());
     if (lost.isEmpty()) {
       return;
     }
-    // Register all outboxes in one transaction. A later run repairs only an empty registry, and
-    // would take a partly filled registry for complete.
+    // Register all outboxes in one transaction, so that an interruption cannot leave the registry partly filled. This method repairs only an empty registry, so a later run would not add the remaining outboxes.
     StringBuilder sql = new StringBuilder();
     for (Outbox outbox : lost) {
       sql.append(outbox.registration()).append('\n');
@@ -108,8 +104,7 @@ public final class Registration {
   }
 
   /**
-   * Plans to give the outboxes of a copied database a new slot name, and to delete their records of
-   * the original's slot.
+   * Plans to give the outboxes of a copied database a new slot name. The copied registry still names the slot of the original database, so the step also deletes what the copy's tables have recorded about that slot.
    */
   static void planDetach(Plan plan, Outbox selected, ConnectorOptions options) throws SQLException {
     PostgresDatabase database = plan.context().database();
@@ -129,9 +124,9 @@ public final class Registration {
       if (outbox.slots().equals(selected.slots())) {
         String old = outbox.slots().stream().map(Sql::literal).collect(Collectors.joining(", "));
         sql.append(DETACH.formatted(Sql.literal(outbox.table()), old));
-        if (database.qualify("outbox_copies")
-            != null) { // Delete the safety copies too, because the slot of the original database
-          // delivers their events.
+        if (database.qualify("outbox_copies") != null) {
+          // Delete the safety copies too. They belong to events that were written in the original
+          // database, and that database's slot delivers those events.
           sql.append(DETACH_COPIES.formatted(Sql.literal(outbox.table()), old));
         }
         sql.append(outbox.with(slot, outbox.publication(), outbox.shards()).registration())

@@ -19,15 +19,14 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 record StoreInstallation(Context context, ChangeOptions change) {
 
   /**
-   * The rules whose findings prevent an installation. An administrator could create the tables on
-   * such a server, but no writer could use them.
+   * The rules of {@code outboxctl doctor} whose findings prevent an installation. They report a read-only server, and a MongoDB server that is not in a replica set. An administrator could create the tables on such a server, but no writer could use them.
    */
   private static final Set<String> OBSTACLES = Set.of("read-only-server", "no-replica-set");
 
   /**
    * Installs or upgrades an outbox, the inbox, or both. An existing inbox is always upgraded.
    *
-   * @param table the outbox's table; null for the inbox alone
+   * @param table the name of the outbox's table, or null to install only the inbox
    */
   ExitCode install(@Nullable String table, boolean withInbox, boolean printsScript)
       throws Exception {
@@ -56,11 +55,8 @@ record StoreInstallation(Context context, ChangeOptions change) {
       if (OBSTACLES.contains(finding.rule())) {
         throw CommandException.refused(finding.problem(), finding.fix());
       }
-      if (!finding
-          .rule()
-          .equals(
-              "tables-missing")) { // Do not warn about missing tables, because this command creates
-        // them.
+      // Do not warn about missing tables, because this command creates them.
+      if (!finding.rule().equals("tables-missing")) {
         plan.warn(finding.message());
       }
     }

@@ -21,7 +21,7 @@ import org.outboxconnect.operations.internal.server.Sql;
  *     after its creation
  * @param planned the same state, but with the slot and publication names that the outbox will have
  *     after the installation
- * @param inUse whether it has a relay or a publication already
+ * @param inUse whether the outbox already has a relay or a publication
  */
 record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
 
@@ -40,8 +40,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return new Target(current, relay, current, inUse);
     } else if (usesSlot) {
       if (Outbox.isUsablePublication(current.publication())) {
-        // This check is skipped if no connector can use the publication's name. In that case,
-        // install later stops and tells the user to replace the publication with outboxctl recover.
+        // Refuse options that would change the outbox's slot, publication or number of shards. This check is skipped if the current publication has a name that no connector can use. In that case, install stops later, and tells the user to replace the publication with outboxctl recover.
         requireSameNames(options, current);
       }
       return new Target(current, relay, current, true);
@@ -90,8 +89,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
       return existing;
     }
     // Do not assume CDC for a table that is already in use. The polling relay of earlier releases
-    // does not register, so it may be reading the table unnoticed. Once a slot existed, writers
-    // would delete their rows at once, and that relay would never see them.
+    // does not register, so it may be reading the table unnoticed. If install created a slot, the write functions would start to delete each row right after its insert, and the polling relay would never see those events.
     if (options.relay != Relay.POLLING
         && database.holds("SELECT to_regclass(?) IS NOT NULL", current.table())) {
       boolean hasRows = database.holds("SELECT EXISTS (SELECT FROM " + current.table() + ")");
@@ -107,7 +105,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     return requireNonNullElse(options.relay, Relay.CDC);
   }
 
-  /** Whether every row was written while no relay existed, and none has been published since. */
+  /** Whether the outbox table contains only unpublished fallback rows. Such rows were written while no relay existed, so they do not indicate that a polling relay reads the table. */
   private static boolean isFirstInstallation(PostgresDatabase database, Outbox outbox)
       throws SQLException {
     return database.hasOur("outbox_fallback")
@@ -127,7 +125,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
     }
   }
 
-  /** Whether the outbox continues with the slot of an installation that was dropped. */
+  /** Whether the outbox takes over a slot that remains from an earlier installation whose schema was dropped; see {@link LeftoverSlot}. */
   boolean takesLeftoverSlot(PostgresDatabase database) throws SQLException {
     return relay == Relay.CDC && !inUse && LeftoverSlot.fits(database, planned);
   }
@@ -141,8 +139,7 @@ record Target(Outbox current, Relay relay, Outbox planned, boolean inUse) {
   }
 
   /**
-   * Refuses if a planned slot or publication already exists. An outbox may still join the slot of
-   * other outboxes, if its registration or the options name that slot.
+   * Refuses if a planned slot or publication already exists. There is one exception: the outbox may share the existing slot of other outboxes if {@code mayJoin} is true. That is the case if the outbox's registry entry already names that slot, or if the user has given both {@code --slot} and {@code --publication}.
    */
   private void requireFreeNames(PostgresDatabase database, boolean mayJoin) throws SQLException {
     for (int shard = 0; shard < planned.shards(); shard++) {

@@ -13,10 +13,7 @@ import org.outboxconnect.operations.internal.server.Sql;
 final class Undelivered {
 
   /**
-   * Builds an SQL condition on the outbox's {@code position} column. It selects the retained rows
-   * that the slot has seen, which means that their inserts are in the slot's stream. {@link #ROWS}
-   * leaves out the rows that match, because the slot delivers them. It makes an exception for
-   * fallback rows, which can match although the slot does not deliver them.
+   * Builds an SQL condition on the outbox's {@code position} column. The condition matches the {@code RETAINED} rows that were written after the slot was created. The slot has "seen" these rows, which means that their inserts are in the WAL that it decodes. {@link #ROWS} does not count the matching rows, because the slot delivers them. However, {@link #ROWS} does count fallback rows that match, because the slot does not deliver a fallback row.
    */
   private static final String SEEN =
       """
@@ -70,13 +67,13 @@ final class Undelivered {
   }
 
   /**
-   * Counts the held events and the unpublished rows. It leaves out the rows that the last {@link
-   * #count} found to have been seen by a slot, because those are counted by reading the slot.
+   * Counts the held events and the unpublished rows. It leaves out the rows that match the {@link #SEEN} condition from the last call of {@link #count}. A slot delivers the events of those rows, so they are counted by reading that slot instead.
    */
   long rows() throws SQLException {
+    // outboxctl spill moves heartbeat rows into outbox_held along with the events. Heartbeats are
+    // not events, so the query leaves them out.
     long rows =
-        database.number( // Leave out the heartbeat rows, which outboxctl spill also moves into
-            // outbox_held.
+        database.number(
             "SELECT count(*) FROM outbox_held WHERE outbox_table <> 'outbox_heartbeat'::regclass");
     for (Outbox outbox : outboxes) {
       rows +=
@@ -88,7 +85,7 @@ final class Undelivered {
     return rows;
   }
 
-  /** Whether a slot is being read and has not yet confirmed the given LSN. */
+  /** Whether a connector is reading one of the slots, and has not yet confirmed the given LSN. */
   boolean isReading(String lsn) throws SQLException {
     for (Outbox outbox : withSlots) {
       if (!outbox

@@ -245,8 +245,7 @@ public final class UninstallCommand extends Subcommand {
   }
 
   /**
-   * Stops the connectors. If writers have added events since the relay caught up, it resumes them
-   * and refuses to continue.
+   * Stops the connectors. If writers have added events since the relay caught up, this method resumes the connectors that were running, and fails the command.
    */
   private void stop(
       Control control, Set<String> connectors, List<Outbox> withSlots, Undelivered undelivered)
@@ -270,8 +269,7 @@ public final class UninstallCommand extends Subcommand {
 
   /**
    * Plans to drop the slots. Without {@code --discard-undelivered}, the step first copies any
-   * events that are still in the slot into the outbox table. An event that was written at the last
-   * moment is thus kept, and makes the command stop.
+   * events that are still in the slot into the outbox table. An event that was written after the connectors were stopped is therefore not lost. If the step finds such an undelivered event in the table, it fails the command before any table is dropped.
    */
   private void planSlots(
       Plan plan, Context context, List<Outbox> withSlots, Undelivered undelivered) {
