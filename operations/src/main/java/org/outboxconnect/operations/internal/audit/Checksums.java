@@ -20,9 +20,7 @@ import org.outboxconnect.records.internal.header.HeaderSet;
 import org.outboxconnect.records.internal.header.InvalidHeadersException;
 
 /**
- * Computes checksums of a payload and of the headers that a row should give its record. A record
- * can have additional headers from Debezium or other SMTs, so the comparison must know which header
- * names a row's checksum covers. Such a list of names is called a shape. Each distinct shape is
+ * Computes the checksums with which {@code outboxctl audit} compares an outbox row with its Kafka record. One checksum covers the payload, and another covers the headers that the relay builds from the row. Debezium or other SMTs can add further headers to the record, so the comparison must know which header names a row's checksum covers. Such a list of names is called a shape. Each distinct shape is
  * stored once, and rows refer to it by number.
  */
 final class Checksums {
@@ -49,7 +47,7 @@ final class Checksums {
   private long uncompared;
 
   Checksums(HeaderSelection selection) {
-    // Do not expect the createdAt header, which may have been turned on after older rows were sent.
+    // Leave the optional header createdAt out of the checksum. The relay may have been configured to write that header only after it had sent the older rows.
     this.selection = new HeaderSelection(selection.included(), selection.excluded(), false, "");
   }
 
@@ -95,8 +93,7 @@ final class Checksums {
     if (known != null) {
       return known;
     } else if (nameCharacters > MAX_NAME_CHARACTERS) {
-      // This limit also keeps a shape's number within a short. The header name eventType alone adds
-      // 9 characters for each shape, so the limit is reached after 22,223 such shapes.
+      // The stored header names have exceeded their size limit, so store no further shape, and do not compare this row's headers. The limit also ensures that a shape's number fits in a short: the header name eventType alone adds 9 characters to each shape, so the limit is reached after at most 22,223 shapes that contain this name.
       uncompared++;
       return UNCOMPARED;
     }

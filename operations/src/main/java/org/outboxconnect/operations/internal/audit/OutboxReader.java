@@ -33,9 +33,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * The query that builds the FROM and WHERE clauses for the audited rows. With a polling relay,
-   * {@code outboxctl replay} sends an event again by inserting a copy of its row. The clauses leave
-   * out such copies.
+   * A query that returns SQL text: the FROM and WHERE clauses that select the audited rows. The clauses leave out the rows that {@code outboxctl replay} has inserted. With a polling relay, that command sends an event again by inserting a copy of the event's row.
    */
   private static final String SOURCE =
       """
@@ -112,8 +110,9 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
       for (byte[] message = copy.readFromCopy(); message != null; message = copy.readFromCopy()) {
         ByteBuffer fields = ByteBuffer.wrap(message).position(skip);
         skip = 0;
-        if (fields.getShort()
-            > 0) { // Skip the trailer of the binary COPY format, whose field count is -1.
+        // Each row starts with its field count. The binary COPY format ends with a trailer whose
+        // field count is -1, which is skipped.
+        if (fields.getShort() > 0) {
           sink.accept(new Row(fields));
         }
       }
@@ -125,7 +124,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
     }
   }
 
-  /** Passes the ID of each event that is held or spilled now, and whether it is parked. */
+  /** Reads the outbox's parked, held and spilled events from the table {@code outbox_held}. For each event, {@code sink} receives the event's ID and whether the event is parked. */
   void readHeld(BiConsumer<UUID, Boolean> sink) throws SQLException {
     if (database.hasOur("outbox_held")
         && database.holds("SELECT pg_relation_size('outbox_held') > 0")) {
@@ -138,7 +137,7 @@ record OutboxReader(PostgresDatabase database, Outbox outbox, Filter filter) {
     }
   }
 
-  /** Waits until the outbox's slots have confirmed everything that is committed now. */
+  /** Waits until the confirmed position of each of the outbox's slots has reached the current end of the WAL. Returns false if that takes longer than {@code limit}, or if the outbox has no slots to wait for. */
   boolean awaitSlots(Duration limit) throws SQLException, InterruptedException {
     if (outbox.relay().matches("polling|switching") || !haveConfirmed("0/0")) {
       return false;

@@ -10,15 +10,14 @@ import java.util.function.IntPredicate;
  */
 final class Rows {
 
-  /** The heap that one row needs in this class and {@link Aggregates}, including their indexes. */
+  /** The bytes of heap memory that one row needs in this class and in {@link Aggregates} together, including the hash indexes of both classes. */
   static final int BYTES_PER_ROW = 80;
 
   enum Flag {
-    /** {@code published_at} is set. */
+    /** The row's column {@code published_at} is set, which marks the event as published. */
     PUBLISHED,
     /**
-     * The row is a fallback row or a held event, so the slot's position does not show whether it
-     * was delivered.
+     * The row is a fallback row or a held event. The relay sends such an event from a table, so the replication slot's position does not show whether the event was delivered.
      */
     WAITING,
     PARKED,
@@ -34,9 +33,7 @@ final class Rows {
   }
 
   /**
-   * The checksums of a row or record. The header checksum covers only certain headers. {@link
-   * Checksums} stores the lists of their names, and {@code shape} is the number that identifies one
-   * such list.
+   * The checksums of the payload and the headers of a row or record. The header checksum covers only certain headers, which can differ from row to row. {@link Checksums} stores each distinct list of covered header names under a number, and {@code shape} is the number of this row's list.
    */
   record Content(int payload, int headers, short shape) {}
 
@@ -69,7 +66,7 @@ final class Rows {
     highIds[size] = id.getMostSignificantBits();
     lowIds[size] = id.getLeastSignificantBits();
     positions[size] = position;
-    // The cast may overflow, so createdMillis() reads this value as unsigned.
+    // Store the epoch seconds in an int. From the year 2038 on, the cast gives a negative number, so createdMillis() reads the value as unsigned.
     createdSeconds[size] = (int) Math.max(0, createdSecond);
     aggregates[size] = aggregate;
     payloads[size] = content.payload();
@@ -80,8 +77,7 @@ final class Rows {
   }
 
   /**
-   * Finds a row that has this ID and passes the test. A partitioned outbox can contain the same ID
-   * twice.
+   * Returns the number of a row that has the given event ID and that {@code test} accepts, or {@link HashIndex#NONE}. The test lets the caller choose among several rows, because a partitioned outbox can contain the same ID twice.
    */
   int find(UUID id, IntPredicate test) {
     long high = id.getMostSignificantBits();
@@ -130,8 +126,9 @@ final class Rows {
     return isNew;
   }
 
-  @SuppressWarnings(
-      "EnumOrdinal") // The ordinals are safe to use, because the bits never leave this class.
+  // A flag's ordinal selects its bit. Reordering the enum constants would be harmless, because the
+  // bits are never stored or used outside this class.
+  @SuppressWarnings("EnumOrdinal")
   private static byte bit(Flag flag) {
     return (byte) (1 << flag.ordinal());
   }

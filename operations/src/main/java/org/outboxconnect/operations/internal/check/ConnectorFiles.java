@@ -53,8 +53,7 @@ final class ConnectorFiles {
               .map(Map.Entry::getKey)
               .noneMatch(CONNECTOR_KEY.asMatchPredicate());
     } catch (JsonProcessingException invalid) {
-      // Treat invalid JSON as a connector, so that ConnectorCheck reports the position of the
-      // error.
+      // Treat a file with invalid JSON as a connector configuration instead of skipping it. ConnectorCheck then reports the position of the syntax error.
       return false;
     }
   }

@@ -23,16 +23,14 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
- * Reads Strimzi's KafkaConnector resources from a YAML file. It works on the parser's nodes instead
- * of converting them to Java values, because nodes keep numbers as they were written.
+ * Reads Strimzi's KafkaConnector resources from a YAML file. This class reads the YAML parser's nodes directly. Converting the nodes to Java values could change the text of a number, whereas a node keeps that text as it was written.
  */
 final class StrimziFile {
 
   private static final int MAX_CONNECTORS = 200;
 
   /**
-   * The most YAML nodes that are visited in one file. Aliases repeat nodes, so a small file can
-   * expand to any number of them.
+   * The maximum number of YAML nodes that are visited in one file. The limit is needed because a YAML alias repeats the node that it refers to, so a small file can expand to any number of nodes.
    */
   private static final int MAX_NODES = 100_000;
 
@@ -92,8 +90,7 @@ final class StrimziFile {
           .forEach(documents::add);
       return documents;
     } catch (YamlEngineException | StackOverflowError invalid) {
-      // Report only the position. The parser's message quotes the line, which may contain a
-      // password.
+      // Report only the line and column of the error. The parser's own message is left out, because it quotes the invalid line, which may contain a password.
       String place =
           invalid instanceof MarkedYamlEngineException marked
               ? marked
@@ -119,10 +116,9 @@ final class StrimziFile {
     List<String> members = new ArrayList<>();
     for (NodeTuple entry :
         spec.flatMap(node -> child(node, "config")).map(this::merged).orElse(List.of())) {
-      if (!key(entry)
-          .equals(
-              "connector.class")) { // Strimzi ignores this key in spec.config, and uses spec.class
-        // instead.
+      // Skip connector.class, because Strimzi ignores that key in spec.config. Strimzi takes the
+      // class from spec.class, which is added below.
+      if (!key(entry).equals("connector.class")) {
         members.add(quoted(key(entry)) + ":" + value(entry.getValueNode()));
       }
     }

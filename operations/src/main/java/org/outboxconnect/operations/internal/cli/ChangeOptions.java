@@ -6,8 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Option;
 
 /**
- * The options {@code --dry-run} and {@code --yes} of a command that changes something, and the code
- * that applies its plan.
+ * Declares the options {@code --dry-run} and {@code --yes} for a command that changes something. This class also applies the command's {@link Plan}, which is the list of its intended changes.
  */
 public final class ChangeOptions {
 
@@ -20,8 +19,7 @@ public final class ChangeOptions {
       description = "Apply the plan without asking.")
   private boolean yes;
 
-  // The steps that were shown and completed, across all plans of this run. A command applies a
-  // second plan if it cannot derive that plan before the first one has run.
+  // The descriptions of the steps that have been shown, and of the steps that have been completed. Both lists cover all plans that the command has applied so far. A command has a second plan if it can determine some steps only after its first plan has run.
   private final List<String> shown = new ArrayList<>();
   private final List<String> completed = new ArrayList<>();
 
@@ -36,7 +34,7 @@ public final class ChangeOptions {
   /**
    * Shows the plan, asks for confirmation, and runs its steps in order.
    *
-   * @return false if the command has had nothing to apply, or this is a dry run
+   * @return true if any step of this plan, or of an earlier plan of the command, has run; false if there was nothing to apply, or if this is a dry run
    * @throws CommandException if the user declines
    */
   public boolean apply(Plan plan) throws Exception {

@@ -3,7 +3,7 @@ package org.outboxconnect.operations.internal.cli;
 import org.outboxconnect.contract.internal.Hinted;
 import org.outboxconnect.contract.internal.TerminalText;
 
-/** Ends a command with one line on standard error. The text must contain no payload or secret. */
+/** An exception that ends a command. Its message is printed as one line on standard error, and must not contain an event's payload or a secret. */
 public final class CommandException extends RuntimeException {
 
   private static final long serialVersionUID = 1;

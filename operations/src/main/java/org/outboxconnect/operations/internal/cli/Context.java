@@ -21,8 +21,7 @@ import org.outboxconnect.storeadmin.StoreAdmin;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Gives one run of a command its options, its output and its clients for the servers. Servers are
- * contacted on first use.
+ * Provides what one run of a command needs: the command-line options, the output, and the clients for the database, Kafka Connect and Kafka. Each server is contacted only when it is first used.
  */
 public final class Context implements AutoCloseable {
 
@@ -91,9 +90,9 @@ public final class Context implements AutoCloseable {
    * Runs one step of a {@link Plan}, and prints a warning if a commit of that step waits for a
    * synchronous standby.
    */
-  @SuppressWarnings(
-      "try") // The try block never refers to "watch", which works in the background until it is
-  // closed.
+  // The compiler warns that the try block never uses the resource "watch". That is intended,
+  // because the StandbyWatch works in the background until it is closed.
+  @SuppressWarnings("try")
   void runWatched(Plan.Action step) throws Exception {
     if (database == null) {
       step.run();
@@ -105,8 +104,7 @@ public final class Context implements AutoCloseable {
   }
 
   /**
-   * Returns the name of one of the installation's roles for use in a hint, or a description of the
-   * role if its name is unknown.
+   * Returns the name of the outbox's database role for a purpose, such as {@code monitor} or {@code owner}, so that an error message can mention the role. If the name cannot be determined, this method returns a description such as "the outbox's monitor role".
    */
   public String role(String purpose) {
     String unknown = "the outbox's %s role".formatted(purpose);
@@ -231,7 +229,7 @@ public final class Context implements AutoCloseable {
     return bootstrapServer().isPresent() || commandConfig().isPresent();
   }
 
-  /** Returns the access to Kafka. Throws a usage error if no broker is named. */
+  /** Returns the object that provides the Kafka clients. Throws a usage error if no broker is named. */
   public Kafka kafka() {
     if (!hasKafka()) {
       throw missing("Kafka", "--bootstrap-server host:9092");

@@ -4,7 +4,7 @@ package org.outboxconnect.operations.internal.cli;
 public enum ExitCode {
   /** Nothing needs attention. */
   OK(0),
-  /** The command found a problem, refused, or failed. */
+  /** The command found a problem, refused to do what was asked, or failed. */
   FINDINGS(1),
   /** The arguments or an input file are invalid. Nothing was changed. */
   USAGE(2),

@@ -33,7 +33,7 @@ public final class Failures {
 
   private Failures() {}
 
-  /** Explains the first exception in the chain of causes that is of a known kind. */
+  /** Converts a failure to a {@link CommandException} with a message and an exit code for the user. It searches the failure's chain of causes, and uses the first exception whose type it recognizes. */
   public static CommandException explain(Throwable failure, Context context) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CommandException known) {
@@ -64,7 +64,7 @@ public final class Failures {
         "The command failed: " + failure, "set OUTBOXCTL_DEBUG=1 for a stack trace");
   }
 
-  /** Explains an SQL error. It omits the server's DETAIL and CONTEXT, which can quote a row. */
+  /** Converts an SQL error to a message and an exit code. The message omits the fields DETAIL and CONTEXT of PostgreSQL's error, because they can quote the contents of a row. */
   private static CommandException explain(SQLException failure, Context context) {
     ServerErrorMessage server =
         failure instanceof PSQLException psql ? psql.getServerErrorMessage() : null;

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Function;
 
-/** The JSON form of results: snake-case names, durations in seconds, times in ISO-8601. */
+/** Converts the results of commands to JSON. Field names are written in snake case, durations in seconds, and times in ISO-8601. */
 public final class Json {
 
   /** Reads and writes JSON. */

@@ -28,7 +28,7 @@ public final class Progress implements AutoCloseable {
             .build();
   }
 
-  /** Adds to the work done. */
+  /** Advances the progress bar by the given number of steps. */
   public void advance(long steps) {
     bar.stepBy(steps);
   }

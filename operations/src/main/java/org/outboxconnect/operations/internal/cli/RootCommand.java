@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The options that every command accepts, before or after its name. */
+/** Declares the options that every command accepts. On the command line, they can come before or after the command's name. */
 public abstract class RootCommand {
 
   final Terminal terminal;

@@ -11,7 +11,7 @@ import java.time.Clock;
 import java.util.Map;
 
 /**
- * The standard streams, environment variables and clock of one run.
+ * The standard streams, environment variables and clock that a command uses.
  *
  * @param interactive whether a person watches the output
  */
@@ -24,9 +24,10 @@ public record Terminal(
     Clock clock) {
 
   /** Returns the streams, environment variables and clock of this process. */
-  @SuppressWarnings(
-      "SystemConsoleNull") // On JDK 22 to 24, System.console() is never null, so even redirected
-  // output counts as interactive and gets progress bars.
+  // The output counts as interactive if System.console() is not null. On JDK 22 to 24, that method
+  // never returns null, which the suppressed warning points out. On those versions, even redirected
+  // output therefore gets progress bars.
+  @SuppressWarnings("SystemConsoleNull")
   public static Terminal system() {
     return new Terminal(
         new BufferedReader(new InputStreamReader(System.in, UTF_8)),

@@ -32,8 +32,7 @@ import org.outboxconnect.storeadmin.Finding;
 final class DatabaseChecks {
 
   /**
-   * Finds the slots that are not prepared for a failover although the server has a standby. It
-   * reads the column {@code failover} through JSON, because PostgreSQL 16 and older do not have it.
+   * Finds the slots that are not prepared for a failover although the server has a standby. The query converts the slot's row to JSON to read the column {@code failover}. A direct reference to that column would fail on PostgreSQL 16 and older, which do not have it.
    */
   private static final String WITHOUT_FAILOVER =
       """
@@ -81,10 +80,10 @@ final class DatabaseChecks {
     // is missing.
     hardening.systemViews();
     List<Outbox> outboxes = Registry.all(database);
-    if (database
-        .locate("outbox_bookmarks")
-        .isPresent()) { // These checks need the function outbox_installed_objects(). Every schema
-      // version with the table outbox_bookmarks has it.
+    // The next two checks need the function outbox_installed_objects(), which old schema versions
+    // lack. Every schema version that has the table outbox_bookmarks also has that function, so the
+    // table shows whether the checks can run.
+    if (database.locate("outbox_bookmarks").isPresent()) {
       List<String> tables = outboxes.stream().map(Outbox::table).toList();
       report.ifPermitted("Row-level security", () -> hardening.rowSecurity(tables));
       report.ifPermitted("Unused space", () -> new SpaceChecks(database, report).run(tables));
@@ -164,7 +163,7 @@ final class DatabaseChecks {
     for (Finding found : List.copyOf(findings)) {
       if (found.rule().equals(FindingKind.STANDBY_BLOCKS_COMMITS.rule()) && !report.isProduction) {
         // Without --production, report a standby that blocks commits only as advice, which does not
-        // affect the exit code. This keeps the exit code compatible with earlier releases.
+        // affect the exit code. A setup that passes outboxctl doctor in an earlier release thus still gets the exit code 0.
         findings.remove(found);
         report.adviseOfAlert(found);
       }
@@ -208,7 +207,7 @@ final class DatabaseChecks {
   /**
    * Reports the slots that cannot be spilled. It also reports the slots that no run of {@code
    * outboxctl spill} has checked in the last hour, which suggests that the command is not
-   * scheduled. It skips an outbox with an error, because a broken slot has its own finding.
+   * scheduled. It skips an outbox for which an error has already been reported, because a broken slot is reported by another check.
    */
   private void spills(List<Outbox> outboxes) throws SQLException {
     String[] slots =
@@ -256,9 +255,7 @@ final class DatabaseChecks {
   }
 
   /**
-   * Recommends a safety copy of every event if the server can invalidate the slot. This is only
-   * advice, even with {@code --production}, so that a setup that passes the doctor of an earlier
-   * release still gets the exit code 0.
+   * Recommends a safety copy of every event if the server can invalidate the slot. The recommendation is reported as advice, which does not affect the exit code, even with {@code --production}. A setup that passes {@code outboxctl doctor} in an earlier release thus still gets the exit code 0.
    */
   private void adviseCopies(List<Outbox> outboxes) throws SQLException {
     for (Outbox outbox : outboxes) {
@@ -276,9 +273,7 @@ final class DatabaseChecks {
   }
 
   /**
-   * Reports standbys that may lack a usable copy of the outbox's slot. A slot that several outboxes
-   * share is checked only once, and nothing is checked once an unsynchronized standby has been
-   * reported.
+   * Reports standbys that may lack a usable copy of the outbox's slot. A slot that several outboxes share is checked only once. After a standby has been reported under the rule {@code standby-unsynced}, no further slots are checked.
    */
   private void copies(Outbox state) throws SQLException {
     if (!watchedSlots.add(state.slot()) || report.has("standby-unsynced")) {

@@ -37,10 +37,9 @@ final class DebeziumChecks {
   }
 
   /**
-   * Checks the connector's filters, its agreement with the registry, its stored offset and its
-   * role.
+   * Runs all checks of the connector. Its include and exclude lists must select the outboxes, its settings must agree with {@code outbox_registry}, its stored offset must not be beyond the end of the WAL, and its database role must be allowed to replicate.
    *
-   * @param reported the keys that already have an error
+   * @param reported the configuration keys for which an error has already been reported, and which are not reported again
    */
   void run(Set<String> reported) throws SQLException {
     Map<String, String> literal = new HashMap<>(connector.config());
@@ -115,9 +114,7 @@ final class DebeziumChecks {
   }
 
   /**
-   * Reports a login role that lacks REPLICATION. It does not report a member of a role whose name
-   * contains "replication" or "superuser", because managed services grant replication through a
-   * role of their own.
+   * Reports an error if the connector's login role lacks the attribute REPLICATION. The login is accepted if it is a member of a role whose name contains "replication" or "superuser". Managed database services grant replication through membership in such a role, instead of through the attribute.
    */
   private void role() throws SQLException {
     String role =

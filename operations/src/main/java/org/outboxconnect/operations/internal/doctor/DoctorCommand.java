@@ -127,8 +127,7 @@ public final class DoctorCommand extends Subcommand {
   }
 
   /**
-   * Applies the monitor's rules, and adds the problems that doctor's own checks have not found.
-   * They are reported as advice, which does not affect the exit code. This keeps the exit code
+   * Evaluates the rules with which the monitor raises alerts, and reports the problems that this command's own checks have not found. These problems are reported as advice, which does not affect the exit code. This keeps the exit code
    * compatible with earlier releases.
    */
   private void advise(Context context, Report report, List<String> tables) {

@@ -16,8 +16,7 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.StoreAdminException;
 
 /**
- * Checks the inbox's dead letters and its definition, and compares its retention with that of the
- * topics.
+ * Checks whether the inbox's consumers have dead letters, and whether its tables are defined correctly. It also compares how long inbox rows are kept with how long the consumed topics retain their records.
  */
 final class InboxChecks {
 
@@ -59,8 +58,7 @@ final class InboxChecks {
       return;
     }
     new HardeningChecks(database, report).inboxRowSecurity(schema.get());
-    // Use the search path if the client library does not accept the schema's name. The consumers of
-    // such an inbox rely on the search path too.
+    // The client library accepts only schema names that match this pattern. If the name does not match, find the inbox's tables through the search path, as the consumers of such an inbox also do.
     Optional<String> named = schema.filter(name -> name.matches("[\\w-]{1,63}"));
     Backend.of(database.connection())
         .findDefect(named.map(InboxSchema::named).orElse(InboxSchema.SEARCH_PATH))
@@ -91,8 +89,10 @@ final class InboxChecks {
         "Pruning after %s could let an event be applied twice, so outboxctl cleanup refuses, and the inbox grows"
             .formatted(keep);
     switch (reason.kind()) {
-      case OFFSETS_EXPIRE -> {} // Report nothing. In this check, the reason OFFSETS_EXPIRE always
-      // comes together with OFFSETS_SET_BACK, which is reported below.
+      // Do not report OFFSETS_EXPIRE separately. The option --trust-offsets accepts this risk and
+      // OFFSETS_SET_BACK together. Whenever the pruner returns OFFSETS_EXPIRE, it therefore also
+      // returns OFFSETS_SET_BACK, which is reported below.
+      case OFFSETS_EXPIRE -> {}
       case CONSUMER_UNKNOWN, KAFKA_UNREADABLE, NO_OFFSETS ->
           report.unchecked("Inbox pruning", reason.problem());
       // Replace the hint of InboxPruner, which names methods of its Java builder, with a hint that

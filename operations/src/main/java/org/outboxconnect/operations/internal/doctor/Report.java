@@ -27,7 +27,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
  */
 final class Report {
 
-  /** A part of the diagnosis. */
+  /** One check that {@code outboxctl doctor} runs. It adds its findings to the report. */
   interface Check {
     void run() throws Exception;
   }
@@ -35,8 +35,8 @@ final class Report {
   /**
    * One finding.
    *
-   * @param subject the outbox, connector, topic or slot
-   * @param aliases other names of the rule
+   * @param subject the outbox, connector, topic or slot that the finding is about
+   * @param aliases other names of the rule, which the option {@code --ignore} also accepts
    */
   record Diagnosis(
       String severity,
@@ -66,8 +66,7 @@ final class Report {
           List.of(FindingKind.EVENTS_PARKED.rule()));
 
   /**
-   * Whether {@code --production} is given, so that the setup must not only work but also be the
-   * recommended one.
+   * Whether {@code --production} is given. With that option, the setup must also follow the recommendations for production, in addition to working.
    */
   final boolean isProduction;
 
@@ -118,7 +117,7 @@ final class Report {
         found.fix());
   }
 
-  /** Adds a finding of the connector check. */
+  /** Adds a finding that {@code ConnectorCheck} has reported about a connector's settings. */
   void add(String subject, Finding finding) {
     boolean isError = finding.severity() == Severity.REFUSED;
     String impact =
@@ -149,7 +148,7 @@ final class Report {
   }
 
   /**
-   * The findings so far that are not ignored, each under the name that its rule has on PostgreSQL.
+   * Returns the findings collected so far, except those whose rule is in {@code ignored}. A finding with the rule {@link #EVENTS_PARKED} is returned under the name that this rule has on PostgreSQL.
    */
   List<org.outboxconnect.storeadmin.Finding> found(Set<String> ignored) {
     return findings.stream()
@@ -191,8 +190,7 @@ final class Report {
   }
 
   /**
-   * Runs the check of one server if the user has given its address. Without the address, the server
-   * is listed as not checked, with the option to add. Returns whether the check ran without an
+   * Runs the check of one server if the user has given its address. Without the address, the report lists the server as not checked, and tells the user to add the command-line option {@code option}. Returns whether the check ran without an
    * exception.
    */
   boolean server(String name, boolean given, String option, Check check) {
@@ -203,8 +201,7 @@ final class Report {
   }
 
   /**
-   * Runs a check that needs more privileges than monitoring does. If they are missing, the check is
-   * listed as not checked.
+   * Runs a check that needs more database privileges than the outbox's monitor role has. If PostgreSQL denies permission, the report lists {@code what} as not checked.
    */
   void ifPermitted(String what, Check check) throws Exception {
     try {
@@ -218,7 +215,7 @@ final class Report {
     }
   }
 
-  /** Runs a check. If it fails, the others still run, and the exit code shows the failure. */
+  /** Runs a check, and returns whether it ran without an exception. An exception is recorded and sets the exit code, but the remaining checks still run. Only a usage error is rethrown. */
   boolean attempt(String what, Check check) {
     try {
       check.run();
@@ -273,8 +270,7 @@ final class Report {
   }
 
   /**
-   * Prints the summary, followed by the checks that failed. They come last, so that the report
-   * cannot be mistaken for a clean one.
+   * Prints the summary, followed by the checks that ended with an exception. Those checks come last, so that the user does not mistake an incomplete report for a report without problems.
    */
   private void conclude(int count) {
     if (count > 0) {
