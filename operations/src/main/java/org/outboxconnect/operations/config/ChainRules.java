@@ -18,8 +18,7 @@ import org.outboxconnect.smt.OutboxMessage;
 import org.outboxconnect.smt.OutboxRecord;
 
 /**
- * Checks a connector's SMTs and predicates. This project's own plugins are validated by configuring
- * them.
+ * Checks a connector's SMTs and predicates. To validate one of this project's own SMTs or predicates, this class creates an instance and calls its {@code configure} method, which rejects invalid settings.
  */
 final class ChainRules {
 
@@ -54,8 +53,7 @@ final class ChainRules {
   }
 
   /**
-   * Validates a plugin of this project by configuring it, and reports a plugin that Connect cannot
-   * load. Returns true in both cases, because the plugin then needs no further checks.
+   * Validates an SMT or predicate of this project by calling its {@code configure} method. It also reports a plugin that Connect cannot load, because its class is not set or is an unknown class in our package. Returns true in both cases, because the plugin then needs no further checks. Returns false for any other plugin.
    */
   private static boolean configure(Setup setup, Plugin smt) {
     Configurable plugin =
@@ -103,8 +101,7 @@ final class ChainRules {
   private static void foreign(Setup setup, Plugin smt, boolean beforeRouter) {
     String key = smt.key("type");
     String predicate = smt.predicate().type();
-    // Treat the finding as an error only if the SMT is certain to run for events. Whether a
-    // predicate on the topic or a header selects events cannot be known here.
+    // Report a harmful SMT as an error only if it is certain to run for outbox events, and as a warning if it is not. If the SMT's predicate tests the topic or a header, the configuration alone does not show whether the predicate selects outbox events.
     boolean certain =
         predicate.isEmpty()
             || predicate.equals("IsOutboxInsert")

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the connector's name, if the file has one beside the {@code config} object
  * @param config the settings, in the order of the file
- * @param doubled the keys that occur twice; the last value counts
+ * @param doubled the keys that occur more than once in the file; only the last value of such a key is used
  * @param notText the keys whose value is null, an array or an object; they are not in {@code
  *     config}
  */
@@ -98,8 +98,7 @@ record ConnectorFile(
     }
 
     /**
-     * Discards the members that were read before {@code config}, except for the connector's name.
-     * The others are fields that Connect adds, not settings.
+     * Discards the top-level JSON members that were read before the {@code config} object, except for the connector's name. If a file has a {@code config} object, only that object holds settings. The other top-level members are fields that Connect adds.
      */
     private void forgetOuter() {
       name = Optional.ofNullable(config.get("name"));

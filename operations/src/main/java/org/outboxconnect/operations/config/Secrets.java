@@ -14,8 +14,7 @@ final class Secrets {
               + "|auth\\.user\\.info|connection.?string");
 
   /**
-   * Matches keys that are named after a secret but only say where it is or how it is used, such as
-   * a token's URL.
+   * Matches keys that do not hold a secret although their names contain a word such as "token". Such a key only says where the secret is or how it is used, for example the URL from which a token is fetched.
    */
   private static final Pattern PLACE =
       Pattern.compile(".*\\.(url|path|file|location|class|ms|seconds|name|id|type|aud|scope)");
@@ -27,7 +26,7 @@ final class Secrets {
 
   private Secrets() {}
 
-  /** Whether a value under this key has to come from a config provider. */
+  /** Whether the key's name suggests that its value is a secret, such as a password. Such a value has to come from a Kafka Connect config provider. */
   static boolean isSecret(String key) {
     String name = key.toLowerCase(Locale.ROOT);
     return WORDS.matcher(name).find() && !PLACE.matcher(name).matches();

@@ -11,8 +11,7 @@ import java.util.function.Function;
 import org.outboxconnect.contract.internal.connector.ConnectorModel.Kind;
 
 /**
- * Checks that several connectors share nothing that must be unique, and that one server can serve
- * them all.
+ * Checks that several connectors share nothing that must be unique, such as a name or a replication slot. It also checks that one PostgreSQL server has enough slots and WAL senders for all of them.
  */
 final class Together {
 
@@ -83,8 +82,7 @@ final class Together {
   }
 
   /**
-   * Returns a text by which connectors are compared: the value of {@code key}, followed by the
-   * values of the {@code scope} keys. The scope is where the value must be unique. For example, a
+   * Returns a string that is equal for two connectors if their values of {@code key} conflict. The string consists of that value, followed by the values of the {@code scope} keys. The {@code scope} keys say where the value must be unique. For example, a
    * slot name must be unique only among the connectors with the same host and port. Equal
    * references to config providers count as equal values.
    */

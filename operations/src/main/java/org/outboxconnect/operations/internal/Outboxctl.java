@@ -29,7 +29,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.ScopeType;
 
-/** The entry point, and the list of commands. */
+/** The main class of the command-line tool {@code outboxctl}. Its annotation lists the tool's commands. */
 @Command(
     name = "outboxctl",
     scope = ScopeType.INHERIT,

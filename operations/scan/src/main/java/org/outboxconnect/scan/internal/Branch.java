@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Branch {
 
-  /** What a block is. */
+  /** The role of a block in the control flow. */
   enum Kind {
     FUNCTION,
     LOOP,
@@ -27,8 +27,7 @@ final class Branch {
   private final Kind kind;
 
   /**
-   * The enclosing block that this arm jumps out of, for example with {@code return}. The rest of
-   * that block does not run after this arm.
+   * The enclosing block that this block jumps out of, for example with {@code return}. The rest of the enclosing block does not run after the jump. The field is set only for a {@link Kind#ARM} that ends with a jump.
    */
   private @Nullable Branch leaves;
 
@@ -58,7 +57,7 @@ final class Branch {
     return outwards().anyMatch(each -> each.isHandler);
   }
 
-  /** Notes that this block ends with a jump out of the nearest block of the given kind. */
+  /** Records that this block ends with a jump out of the nearest enclosing block of the given kind. If the current function has no such block, the jump leaves the function. The method does nothing unless this block is a {@link Kind#ARM}. */
   void jumpsOutOf(Kind target) {
     if (kind == Kind.ARM) {
       leaves =
@@ -70,8 +69,7 @@ final class Branch {
   }
 
   /**
-   * Whether running the code in this block means that the code in {@code later}, which comes after
-   * it in the source, does not run.
+   * Whether the block {@code later} is skipped whenever this block runs. That is the case if the two blocks are alternatives, or if this block jumps past {@code later}. The block {@code later} must come after this block in the source.
    */
   boolean excludes(Branch later) {
     boolean runsAnyway =

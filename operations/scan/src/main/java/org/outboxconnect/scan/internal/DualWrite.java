@@ -7,10 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A place in the source code that publishes a message, but not atomically with the database's
  * commit.
  *
- * @param confidence {@code finding} if the scanner is certain, which requires parsed Java source.
- *     It is {@code candidate} if the source is in another language and was only matched against
- *     patterns, if the publish depends on an in-process event of unknown type, or if the scanner
- *     found neither a transaction nor a write.
+ * @param confidence {@code finding} if the scanner is certain, and {@code candidate} if it is not. The scanner is uncertain in three cases. First, the source is not Java, so it was only matched against patterns instead of being parsed. Second, a listener of in-process events sends the message, and the declared types do not show whether that listener receives the raised event. Third, the scanner found neither a transaction nor a database write.
  * @param transaction the method that begins the transaction of the database write; null if the code
  *     may run without a transaction
  */
@@ -40,7 +37,7 @@ public record DualWrite(
       return "publish-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** What can go wrong, as a sentence. */
+    /** Returns a sentence that tells the user what can go wrong with this kind of dual write. */
     public String risk() {
       return risk;
     }

@@ -8,12 +8,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The places in a source tree that show how far it has adopted the outbox pattern. */
+/** Collects the lines of a scanned source tree that show which parts of an outbox setup the application already has, such as a relay, an inbox or a cleanup job. */
 public final class Evidence {
 
   /**
-   * The parts of an outbox setup that a line of a file can be evidence of, each with the pattern
-   * that recognizes it.
+   * The parts of an outbox setup that the scanner looks for. Each part has a regular expression, and a line that matches the expression is evidence that the application has that part.
    */
   enum Kind {
     CDC_RELAY("OutboxCdcSource|outboxctl\\b.* install(?!.*polling)"),
@@ -56,7 +55,7 @@ public final class Evidence {
     }
   }
 
-  /** Returns the places of one kind, each as {@code file:line}. */
+  /** Returns the lines that are evidence of the given part of the setup, each as {@code file:line}. */
   Set<String> of(Kind kind) {
     return places.getOrDefault(kind, Set.of());
   }

@@ -27,8 +27,7 @@ final class JavaBranches {
   private JavaBranches() {}
 
   /**
-   * Returns the children of a syntax node that run in a block of their own, such as the body of a
-   * loop, each with its block.
+   * Creates a {@link Branch} for each child of a syntax node that runs in a block of its own, such as the body of a loop. The result maps each such child to its branch.
    */
   static IdentityHashMap<Node, Branch> of(Node node, Branch outer) {
     IdentityHashMap<Node, Branch> blocks = new IdentityHashMap<>();
@@ -51,9 +50,7 @@ final class JavaBranches {
         arm = fallsThrough ? arm : choice.child(Kind.ARM);
       }
     } else if (node instanceof TryStmt attempt) {
-      // Treat the try block and its handlers as alternatives. A message that a handler sends
-      // reports or repairs a failure. It does not announce what the try block wrote, so the two do
-      // not form a dual write.
+      // Treat the try block and its catch blocks as alternatives, of which only one runs. A message that a catch block sends reports or repairs a failure. It does not announce what the try block wrote to the database, so the scanner must not report that write and that message as a dual write.
       blocks.put(attempt.getTryBlock(), choice.child(Kind.ARM).child(Kind.TRY));
       attempt.getCatchClauses().forEach(each -> arm(each, choice, blocks));
       attempt.getFinallyBlock().ifPresent(each -> blocks.put(each, outer.child(Kind.FINALLY)));

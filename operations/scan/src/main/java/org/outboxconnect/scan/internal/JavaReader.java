@@ -35,7 +35,7 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Reads Java sources. It uses declared types only, so it needs neither a build nor a class path.
+ * Parses the Java files of a scanned source tree, and adds each method and constructor to the {@link Program} as a {@link Routine}. The reader uses only the type names that are written in the source, so it needs neither a build nor a class path.
  */
 final class JavaReader {
 
@@ -45,7 +45,7 @@ final class JavaReader {
               .setLanguageLevel(ParserConfiguration.LanguageLevel.BLEEDING_EDGE)
               .setAttributeComments(false));
 
-  /** Adds the methods of a file. Returns false if it has a syntax error. */
+  /** Adds the methods of a file to {@code program}. Returns false if the file has a syntax error. */
   boolean read(String path, String text, Program program) {
     ParseResult<CompilationUnit> result = parser.parse(text);
     CompilationUnit unit =
@@ -121,8 +121,7 @@ final class JavaReader {
   }
 
   /**
-   * Records in the settings the strings of a class that may be topic names. These are the values of
-   * final fields, and the values that Spring injects with {@code @Value}.
+   * Adds a class's string constants to {@code settings}, because they may be topic names. The constants are the values of final fields, and the values that Spring injects with {@code @Value}.
    */
   private static void addConstants(String path, TypeDeclaration<?> type, Settings settings) {
     String owner = type.getNameAsString();
@@ -162,7 +161,7 @@ final class JavaReader {
   }
 
   /**
-   * Adds the calls below a node to the routine. Lambdas and anonymous classes count as part of the
+   * Adds the calls in a node of the syntax tree, and in all of its descendants, to {@code routine}. Lambdas and anonymous classes count as part of the
    * method that contains them.
    */
   private static void collect(

@@ -6,14 +6,11 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * A message that the scanned code sends to a broker. The analysis passes it from the sending
- * routine (a method or function) up to the callers, until it reaches a routine that also writes to
- * the database. The "current routine" is the routine that the message has reached so far.
+ * A message that the scanned code sends to a broker. To find a dual write, {@link Analysis} starts at the routine (a method or function) that sends the message. It then examines that routine's callers, and their callers, until it finds a routine that also writes to the database. Below, the "current routine" is the routine that the analysis has reached so far. An "in-process event" is an event that stays inside the application, such as a Spring application event. The listener of such an event may send the message.
  *
  * @param scope when the message is sent, as seen from the current routine, for example after the
  *     commit
- * @param origin the listener of an in-process event, or the after-commit or asynchronous callback,
- *     that sends the message
+ * @param origin the call that sends the message from the listener of an in-process event, or from a callback that runs after the commit or on another thread; null if no such listener or callback is involved
  * @param event the type of in-process event that the listener takes; empty if it takes any type
  * @param topic the topic, as an {@link Argument#text()}, if the message is sent with a Spring class
  *     such as {@code KafkaTemplate}
@@ -32,13 +29,13 @@ record Publish(
     int parameter,
     boolean withChange) {
 
-  /** How a routine causes the message. */
+  /** How the current routine causes the message to be sent: by a send, or by raising an in-process event whose listener sends the message. */
   enum Kind {
     SEND,
-    /** The routine raises an event of the listener's type. */
+    /** The routine raises an in-process event of a type that the listener receives. */
     EVENT,
     /**
-     * The routine raises an event whose declared type does not show whether the listener gets it.
+     * The routine raises an in-process event, but the declared types do not show whether the listener receives that event.
      */
     POSSIBLE_EVENT
   }
@@ -47,8 +44,7 @@ record Publish(
   record Place(Routine routine, Call call) {
 
     /**
-     * Whether the routine itself has begun a transaction around the call, or around the code that
-     * registers the after-commit callback which makes the call.
+     * Whether the routine itself, rather than one of its callers, begins a transaction around the call. The result is also true if the routine is transactional, and the call is in a callback that the routine registers to run after the commit.
      */
     boolean isInTransaction() {
       return call.scope() == Scope.TRANSACTION || routine.scope == Scope.TRANSACTION;
@@ -69,16 +65,14 @@ record Publish(
   }
 
   /**
-   * Returns this message as seen from the routine that raises its event. What the listener changes
-   * does not count as that routine's write.
+   * Returns a copy of this message for the routine that raises the in-process event. Data that the event's listener changes does not count as changed by that routine.
    */
   Publish raised(Kind how, String type, int holder) {
     return new Publish(how, scope, origin, type, topic, holder, kind != Kind.SEND && withChange);
   }
 
   /**
-   * Returns this message with the given place as its origin. That place is a call in a listener, or
-   * a call that runs separately from the transaction.
+   * Returns this message with the given place as its origin. That place is a call in a listener, or a call that runs after the commit or on another thread.
    */
   Publish through(Place place) {
     Scope outer = place.call().scope();

@@ -18,7 +18,7 @@ final class Routine {
     /** The call runs on another thread, and therefore outside the caller's transaction. */
     ASYNC;
 
-    /** Whether the call is separate from the transaction that led to it. */
+    /** Whether a call in this scope runs outside the transaction that triggered it, either after the commit or on another thread. */
     boolean isDetached() {
       return this == AFTER_COMMIT || this == ASYNC;
     }
@@ -27,7 +27,7 @@ final class Routine {
   /**
    * One call that a routine makes.
    *
-   * @param receiver the last name before the dot; empty without a receiver
+   * @param receiver the name of the object on which the method is called, such as {@code orders} in {@code this.orders.save(order)}; empty if the call names no object
    * @param type the declared type of the receiver; empty if it is unknown
    * @param command whether the call is made for its effect on an object that may be stored in the
    *     database, like a setter of an entity. This is assumed if the call's result is unused and
@@ -45,12 +45,12 @@ final class Routine {
       boolean command,
       @Nullable List<Argument> arguments) {
 
-    /** Stands for an SQL statement that changes a table. */
+    /** Creates a {@code Call} that represents an SQL statement which changes a table. */
     static Call sql(int line, String table, Branch branch) {
       return new Call(line, table, "", Apis.SQL_WRITE, Scope.PLAIN, branch, true, null);
     }
 
-    /** Stands for an assignment to a field, which an ORM may store at the commit. */
+    /** Creates a {@code Call} that represents an assignment to a field. The assignment matters because an ORM may store the field's new value at the commit. */
     static Call assignment(int line, Branch branch) {
       return new Call(line, "", "", Apis.ASSIGNMENT, Scope.PLAIN, branch, true, null);
     }
@@ -74,7 +74,7 @@ final class Routine {
   }
 
   /**
-   * What the source shows of an argument.
+   * An argument of a call, with what the scanner can learn about it from the source code.
    *
    * @param type its declared type; empty if it is unknown
    * @param source the call whose result is passed as the argument; null if the argument is not the
@@ -91,9 +91,9 @@ final class Routine {
   /**
    * A lambda, method reference or anonymous class that is an argument of a call.
    *
-   * @param receiver the index of that call in {@link #calls}
-   * @param from the index of the callback's first call
-   * @param to the index after the callback's last call
+   * @param receiver the index in {@link #calls} of the call that receives the callback as an argument
+   * @param from the index in {@link #calls} of the first call inside the callback
+   * @param to the index after the last call inside the callback
    */
   record Callback(int receiver, int argument, int from, int to) {}
 
@@ -105,7 +105,7 @@ final class Routine {
   final List<Call> calls = new ArrayList<>();
   final List<Callback> callbacks = new ArrayList<>();
 
-  /** The names of its parameters; empty outside Java. */
+  /** The names of this routine's parameters. The list is empty for languages other than Java. */
   List<String> parameterNames = List.of();
 
   /**
@@ -114,21 +114,21 @@ final class Routine {
    */
   boolean hasOwnTransaction;
 
-  /** The types of the in-process events that it listens to. An empty name stands for any event. */
+  /** The types of the in-process events, such as Spring application events, that this routine listens to. An empty string in the list means that the routine receives events of any type. */
   List<String> events = List.of();
 
   /**
-   * Whether a framework also calls this routine, for example to handle a request or on a schedule.
+   * Whether a framework calls this routine directly, for example to handle a request or on a schedule.
    */
   boolean isEntryPoint;
 
-  /** The types of its parameters; null if their number is unknown or variable. */
+  /** The types of this routine's parameters; null if the number of parameters is unknown or variable. */
   @Nullable List<String> parameters;
 
-  /** The type of its result; empty if it is unknown. */
+  /** The return type of this routine; empty if the type is unknown. */
   String returns = "";
 
-  /** Creates a routine without calls. The owner is its class, and is empty for a free function. */
+  /** Creates a routine without calls. {@code owner} is the name of the routine's class, and is empty for a function that belongs to no class. */
   Routine(String path, Language language, String owner, String name, Scope scope) {
     this.path = path;
     this.language = language;
@@ -137,7 +137,7 @@ final class Routine {
     this.scope = scope;
   }
 
-  /** Whether one run of this routine can make both of two different calls. */
+  /** Whether a single run of this routine can make both calls. For example, the result is false if one call is in an {@code if} block and the other is in its {@code else} block. It is also false if both arguments are the same call. */
   boolean mayMakeBoth(Call one, Call other) {
     int first = calls.indexOf(one);
     int second = calls.indexOf(other);

@@ -23,7 +23,7 @@ public record Scan(
     Analysis analysis,
     Evidence evidence) {
 
-  /** The comment that suppresses a finding. */
+  /** The text that a user puts in a comment of the scanned source to suppress the report of a dual write. */
   public static final String SUPPRESSION = "outboxctl:ignore";
 
   /** Supplies the text of a file, with line feeds as line ends. */
@@ -73,8 +73,7 @@ public record Scan(
   }
 
   /**
-   * Whether a comment suppresses the finding on this line. The comment can be on that line, on a
-   * line of its own above it, or cover the file.
+   * Whether a comment in the scanned file suppresses the dual write on the given line. A comment with {@link #SUPPRESSION} counts if it is on that line, or on a line of its own directly above. The text {@code outboxctl:ignore-file} anywhere in the file applies to all lines.
    */
   private static boolean isSuppressed(int line, String text) {
     List<String> lines = text.lines().toList();

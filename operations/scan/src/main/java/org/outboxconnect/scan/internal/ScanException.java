@@ -1,6 +1,6 @@
 package org.outboxconnect.scan.internal;
 
-/** A directory that cannot be scanned. */
+/** Thrown if a directory cannot be scanned for dual writes. */
 public final class ScanException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
@@ -12,7 +12,7 @@ public final class ScanException extends RuntimeException {
     this.hint = hint;
   }
 
-  /** What the user can do about it. */
+  /** Returns advice on how the user can fix the problem. */
   public String hint() {
     return hint;
   }

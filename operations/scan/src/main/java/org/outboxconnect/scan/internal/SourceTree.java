@@ -37,7 +37,7 @@ public final class SourceTree extends SimpleFileVisitor<Path> {
   final Map<String, String> skipped = new TreeMap<>();
 
   /**
-   * Lists the files.
+   * Walks the directory, and collects the files to scan.
    *
    * @throws ScanException if the path is not a directory, or holds too many files
    */
@@ -58,7 +58,7 @@ public final class SourceTree extends SimpleFileVisitor<Path> {
   @Override
   public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
     String name = String.valueOf(directory.getFileName());
-    // Below src/main, a directory with a name such as build or test is a package, and is scanned.
+    // A directory with a name such as "build" or "test" is normally skipped. Below src/main, however, such a directory is a package of the application, so it is scanned.
     boolean isPackage = directory.toString().replace('\\', '/').contains("/src/main/");
     boolean skip =
         ALWAYS_SKIPPED.matcher(name).matches() || (!isPackage && SKIPPED.matcher(name).matches());

@@ -4,8 +4,7 @@ import java.util.Arrays;
 import org.apache.commons.codec.digest.MurmurHash2;
 
 /**
- * Tracks the aggregates of the audited rows. Each aggregate is a record key in one topic, and is
- * identified by a number. For each aggregate, this class stores what the audit has read from the
+ * Tracks the aggregates of the outbox rows that {@code outboxctl audit} compares with the records in Kafka. Here, an aggregate is one record key in one topic. Each aggregate is identified by a number, which is its index in the arrays of this class. For each aggregate, this class stores what the audit has read from the
  * topic so far.
  */
 final class Aggregates {
@@ -36,9 +35,11 @@ final class Aggregates {
       return found;
     }
     hashes[size] = hash(key);
+    // Hash the key as Kafka's default partitioner does, so that defaultPartition() can compute the
+    // key's partition without storing the key.
     partitionHashes[size] =
         MurmurHash2.hash32(key, key.length)
-            & Integer.MAX_VALUE; // Kafka's default partitioner computes the same hash.
+            & Integer.MAX_VALUE;
     topics[size] = topic;
     index.add(hashes[size] + topic, size);
     return size++;
@@ -86,9 +87,7 @@ final class Aggregates {
   }
 
   /**
-   * Whether the last record that was read for this aggregate is anything other than the first
-   * delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate,
-   * or belongs to no audited row.
+   * Whether the last Kafka record that was read for this aggregate is anything other than the first delivery of an audited row. Such a record was sent by {@code outboxctl replay}, is a duplicate, or belongs to no audited row. In a compacted topic, that record may have replaced the aggregate's earlier records, so the audit does not report those as missing.
    */
   boolean endsWithOtherRecord(int aggregate) {
     return endsWithOtherRecord[aggregate];
