@@ -13,13 +13,11 @@ import org.outboxconnect.monitor.status.Finding;
 import org.outboxconnect.monitor.verdict.FindingKind;
 
 /**
- * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. Even
- * if the finding keeps changing back and forth, each kind of finding and each escalation causes
- * only one notification per repeat interval.
+ * The lifecycle of one alert, from the first poll with a finding to the poll that resolves it. The repeat interval is the time after which an alert that is still firing is sent again. Within one interval, each kind of finding and each rise in urgency causes only one notification, even if the finding keeps changing back and forth.
  */
 final class Alert {
 
-  /** Polls with a finding before an alert fires, unless its kind fires immediately. */
+  /** The number of polls that must report a finding before its alert fires. The kinds of finding in {@link #IMMEDIATE} fire on the first poll instead. */
   static final int POLLS_TO_FIRE = 2;
 
   /**
@@ -28,7 +26,7 @@ final class Alert {
    */
   private static final Duration RELAY_RESTART = Duration.ofMinutes(1);
 
-  /** Polls without a finding before an alert is resolved. */
+  /** The number of consecutive polls without a finding after which an alert is resolved. */
   static final int POLLS_TO_RESOLVE = 3;
 
   /**
@@ -60,7 +58,7 @@ final class Alert {
   private int pollsOfKind;
   private int clearPolls;
   private Finding mostUrgentSent;
-  private @Nullable Instant sentAt; // null until the first message
+  private @Nullable Instant sentAt; // This is null until the alert has fired.
   private boolean over;
 
   Alert(Finding first, Instant since, Duration repeatInterval) {
@@ -88,8 +86,7 @@ final class Alert {
   }
 
   /**
-   * Repeats the notification if it is due, after a poll that could not tell whether this alert
-   * still applies, such as a poll of another server.
+   * Records a poll that could not tell whether this alert still applies, such as a poll of another server. Returns a repeated notification if the repeat interval has passed.
    */
   Optional<AlertMessage> passTime(Instant at) {
     return isRepeatDue(at) ? Optional.of(nextMessage(Reason.REPEATED, at)) : Optional.empty();

@@ -25,9 +25,7 @@ public final class Alerts implements AutoCloseable {
   private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
   /**
-   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. A
-   * webhook can then leave the alerts about a slot's remaining room for WAL to Prometheus. The time
-   * is longer than the usual scrape intervals.
+   * For this long after a scrape, the monitor assumes that Prometheus is scraping its metrics. Prometheus can raise the alerts that a slot is running out of room for WAL. While it is scraping, the monitor therefore does not have to send those alerts to a webhook. This duration is longer than the usual scrape intervals.
    */
   private static final Duration RECENT_SCRAPE = Duration.ofMinutes(3);
 
@@ -40,8 +38,7 @@ public final class Alerts implements AutoCloseable {
   private volatile Instant scrapedAt = Instant.MIN;
 
   /**
-   * Creates the alerts with the default thresholds. No thread starts until there is a message to
-   * send.
+   * Creates an instance that uses the default thresholds for the alerts that a slot is running out of room for WAL. No thread starts until there is a message to send.
    */
   public Alerts(List<WebhookConfig> webhooks, InstantSource clock) {
     this(webhooks, clock, BACKOFF, null, Thresholds.DEFAULTS);
@@ -82,7 +79,7 @@ public final class Alerts implements AutoCloseable {
     metrics.register(registry, webhooks, () -> scrapedAt = clock.instant());
   }
 
-  /** Processes the status after a poll; never waits for a webhook. */
+  /** Updates the alerts from the monitor's status after a poll. This method logs the resulting messages and queues them for the webhooks. It never waits for a webhook. */
   public synchronized void accept(MonitorStatus status) {
     boolean isScraped = clock.instant().isBefore(scrapedAt.plus(RECENT_SCRAPE));
     for (PollResult poll : tracker.of(status)) {

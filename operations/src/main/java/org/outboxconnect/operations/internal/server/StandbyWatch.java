@@ -57,8 +57,7 @@ public final class StandbyWatch implements AutoCloseable {
     try {
       wait = read();
     } catch (SQLException unreadable) {
-      // Ignore the failure. If the server is unreachable, the command itself reports that. The
-      // role's connection limit may also have refused only this extra connection.
+      // Ignore the failure. If the server is unreachable, the running command reports that itself. It is also possible that the command works, and that only the extra connection for this check has exceeded the role's connection limit.
       return;
     }
     if (wait.standbys.isEmpty()) {

@@ -18,7 +18,7 @@ import org.outboxconnect.schema.internal.SchemaPart;
  */
 public record Tables(List<Table> all) {
 
-  /** One table or partition, with the names that the catalog has. */
+  /** One table or partition. Its schema and its name are spelled as in PostgreSQL's catalog. */
   public record Table(long oid, String schema, String name, boolean isOurs) {
 
     /** Returns schema.table without quotes, as Debezium's filters see it. */
@@ -28,8 +28,7 @@ public record Tables(List<Table> all) {
   }
 
   /**
-   * Lists all tables, and whether each is ours. The parameters are the schemas and the names of the
-   * tables that the migrations create.
+   * Lists all tables, and whether each is ours. The two parameters are parallel arrays that hold the schema and the name of each table that the migrations of Outbox Connect create.
    */
   private static final String ALL =
       """
@@ -81,12 +80,12 @@ public record Tables(List<Table> all) {
     return all.stream().filter(Table::isOurs).toList();
   }
 
-  /** Whether a schema has no table of the user's. */
+  /** Whether Outbox Connect has created every table in the schema. */
   public boolean hasOnlyOurs(String schema) {
     return all.stream().noneMatch(table -> table.schema.equals(schema) && !table.isOurs);
   }
 
-  /** One regular expression for Debezium that matches our tables, and none of the user's. */
+  /** Returns a regular expression for Debezium's table filters. It matches all of our tables, and none of the user's tables. */
   public String pattern() {
     return ours().stream()
         .map(Table::schema)
@@ -96,8 +95,7 @@ public record Tables(List<Table> all) {
   }
 
   /**
-   * Returns the regular expression for our tables in one schema. It never matches all of {@code
-   * public}, because the user will create tables there, even if there are none yet.
+   * Returns the regular expression for our tables in one schema. If a schema has only our tables, the expression matches every name. The schema {@code public} is an exception, because the user will create tables there, even if there are none yet.
    */
   private String patternIn(String schema) {
     if (hasOnlyOurs(schema) && !schema.equals("public")) {

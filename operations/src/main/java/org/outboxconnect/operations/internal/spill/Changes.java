@@ -18,10 +18,9 @@ import org.outboxconnect.contract.internal.postgresql.OutboxChanges;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Selects the pgoutput messages that may be events, using the connector's own {@link
- * OutboxChanges}. If it is unclear whether a message is an event, the message is kept, and the
- * connector decides when it reads the spilled message. An example is the rows of a backup table,
- * which could still be registered as an outbox before the connector reads them.
+ * Selects the pgoutput messages that a spill has to store because they may be events. It applies the same rules as the connector, which are in {@link OutboxChanges}.
+ *
+ * <p>If it is unclear whether a message is an event, the message is stored. The connector makes the decision later, when it reads the spilled message. For example, the inserts into a backup of an outbox table are stored, because someone could register that table as an outbox before the connector reads them.
  */
 final class Changes {
 
@@ -40,8 +39,7 @@ final class Changes {
   /**
    * Tells whether a table is the heartbeat table, is a registered outbox, or has the name of a
    * registered outbox. The name is checked in addition to the OID because the connector recognizes
-   * an outbox by name. The name that the WAL records for a table may since have passed to another
-   * table.
+   * an outbox by name. The two checks can disagree, because the name that the WAL has recorded for a table may belong to a different table by the time of this query.
    */
   private static final String OF_TABLE =
       """
@@ -52,8 +50,7 @@ final class Changes {
       """;
 
   /**
-   * Returns the OID of the outbox that a message prefix names, 0 if it is not registered, or -1 if
-   * this slot's connector drops such messages. The last case exists because every slot receives all
+   * Returns the OID of the outbox that the prefix of a logical decoding message names. The result is 0 if that outbox is not registered, and -1 if this slot's connector drops messages with that prefix. The result -1 is needed because every slot receives all
    * logical decoding messages of the database, including those that are not meant for its
    * connector.
    */
@@ -66,13 +63,13 @@ final class Changes {
       """;
 
   /**
-   * A message to store.
+   * A pgoutput message that the spill has to store.
    *
-   * @param outbox the OID of its registered table, or 0
+   * @param outbox the OID of the registered outbox or the heartbeat table to which the message belongs; 0 if the message's outbox is not registered
    * @param relation the pgoutput message that describes the row's table; empty for a heartbeat and
    *     for a logical decoding message
    */
-  @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
+  @SuppressWarnings("ArrayRecordComponent") // The arrays do no harm: equals() is never called.
   record Change(long outbox, String id, boolean isEvent, byte[] relation, byte[] message) {}
 
   @SuppressWarnings("ArrayRecordComponent")

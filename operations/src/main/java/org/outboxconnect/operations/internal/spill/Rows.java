@@ -31,13 +31,13 @@ final class Rows implements AutoCloseable {
   /** A change, with the ID and the commit time of its transaction. */
   record Row(Changes.Change change, long lsn, long transactionId, long micros) {
 
-    /** About how much WAL it takes to store it. */
+    /** Returns the approximate bytes of WAL that storing this row writes. */
     long walBytes() {
       return (long) change.message().length + change.relation().length + ROW_BYTES;
     }
   }
 
-  /** Receives one batch, which has a few megabytes of rows. */
+  /** Processes the buffered rows, in batches of a few megabytes each. */
   interface BatchAction {
     void accept(List<Row> batch) throws SQLException, IOException;
   }

@@ -4,10 +4,10 @@ package org.outboxconnect.operations.internal.spill;
  * Counts what a spill has committed for one slot. The counts stay correct if a later step fails.
  */
 final class Tally {
-  /** Events that have left the slot. */
+  /** The number of events that the spill has moved from the slot into a table. */
   long moved;
 
-  /** Events that stay in the slot, and now have a safety copy. */
+  /** The number of events that stay in the slot, and of which the spill has stored a safety copy. */
   long copied;
 
   /** The approximate bytes of WAL that the spill has written. */

@@ -16,8 +16,7 @@ import org.outboxconnect.postgresql.internal.replication.PgOutput;
 /**
  * Turns the messages of pgoutput into committed transactions.
  *
- * <p>With version 1 of the pgoutput protocol, the server writes a large transaction to its own disk
- * until the commit, even if it has no event. With version 2, it streams such a transaction in
+ * <p>With version 1 of the pgoutput protocol, the server buffers a large transaction on its own disk until the commit, even if the transaction contains no event. With version 2, it streams such a transaction in
  * blocks before the outcome is known, and each change names its subtransaction. This class reads
  * version 2, and buffers the streamed changes until their transaction commits or rolls back. It
  * converts them to the form of version 1, because that is what the connectors read.
@@ -36,13 +35,12 @@ final class Transactions implements AutoCloseable {
       """;
 
   /**
-   * The ID, commit time and end LSN of a transaction. The ID and the commit time identify it; the
-   * end LSN alone does not.
+   * Identifies a transaction by its ID, its commit time in microseconds and its end LSN. The ID and the commit time are needed because the end LSN alone does not identify a transaction.
    */
   record Identity(long id, long micros, long endLsn) {}
 
   /**
-   * A committed transaction, with those of its changes that may be events. The caller closes it.
+   * A committed transaction, with those of its changes that may be events. The caller must close this object to release the buffered changes.
    */
   record Committed(Identity identity, Pending changes) implements AutoCloseable {
 
@@ -80,8 +78,7 @@ final class Transactions implements AutoCloseable {
     private final Rows rows = new Rows();
 
     /**
-     * The WAL that storing the changes takes, by subtransaction. Subtransactions that were rolled
-     * back are removed at the commit.
+     * Maps the ID of each subtransaction to the bytes of WAL that storing its changes will write. When the transaction commits, the subtransactions that were rolled back are removed from this map.
      */
     private final Map<Long, Long> walBytesOfSubtransaction = new HashMap<>();
 
@@ -93,7 +90,7 @@ final class Transactions implements AutoCloseable {
   private final Map<Long, Pending> open = new HashMap<>();
   private PgOutput.@Nullable Begin begun;
 
-  /** The transaction of the current block of streamed changes. */
+  /** The ID of the transaction to which the current block of streamed changes belongs; null between blocks. */
   private @Nullable Long streaming;
 
   Transactions(Connection store, String slot, String publication) {
@@ -107,8 +104,7 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Processes the next message. Returns the transaction that it commits, or null if it commits none
-   * that has changes to store.
+   * Processes the next pgoutput message. If the message commits a transaction that has changes to store, this method returns that transaction. In all other cases, it returns null.
    */
   @Nullable Committed read(ByteBuffer message, long lsn)
       throws SQLException, IOException, UnknownOutcome {
@@ -120,13 +116,14 @@ final class Transactions implements AutoCloseable {
       case 'A' -> rollBack(transactionId(fields), transactionId(fields));
       case 'c' -> {
         long id = transactionId(fields);
-        fields.get(); // flags
-        fields.getLong(); // where the commit record starts
+        fields.get(); // Skip the flags.
+        fields.getLong(); // Skip the LSN at which the commit record starts.
         long endLsn = fields.getLong();
         return commit(new Identity(id, fields.getLong() + PgOutput.POSTGRES_EPOCH_MICROS, endLsn));
       }
-      case 'O' -> {} // Skip an origin message. The default branch cannot read it, because it has no
-      // transaction ID, even in a streamed block.
+      // Skip an Origin message. The default branch would misread it, because that branch expects a
+      // transaction ID in every message of a streamed block, and an Origin message never has one.
+      case 'O' -> {}
       default -> {
         if (streaming == null) {
           return readWhole(message, lsn);
@@ -172,8 +169,7 @@ final class Transactions implements AutoCloseable {
   }
 
   /**
-   * Discards the changes of a top-level transaction that was rolled back. It ignores the rollback
-   * of a subtransaction, because the server omits that message for some large subtransactions.
+   * Discards the changes of a top-level transaction that was rolled back. This method ignores a message that reports the rollback of a subtransaction. Such messages are unreliable, because the server omits them for some large subtransactions.
    * Instead, {@link #commit} asks the server which subtransactions were rolled back.
    */
   private void rollBack(long transaction, long subtransaction) throws IOException {

@@ -12,7 +12,7 @@ import org.outboxconnect.operations.internal.spill.Transactions.Identity;
 import org.outboxconnect.postgresql.internal.replication.PgOutput;
 
 /**
- * Moves the events of a slot to {@code outbox_held}, in one pass. The events are stored in chunks,
+ * Makes one pass over a slot, which means that it reads the slot once and moves its events to the table {@code outbox_held}. The events are stored in chunks,
  * each of which consists of whole transactions. The slot advances past a chunk only after the chunk
  * is committed and has reached the standbys.
  */
@@ -62,11 +62,10 @@ final class Transfer {
   }
 
   /**
-   * Moves what has committed before an LSN, or as much as fits in the budget.
+   * Moves the events that were committed before the LSN {@code end}, or as many of them as the budget allows.
    *
    * @param budget the bytes of WAL that storing the events may write
-   * @return 0 if it has moved everything. If the budget was too small, the bytes of WAL that
-   *     storing the next chunk or transaction would write
+   * @return 0 if all events were moved. If the budget was too small, the result is the bytes of WAL that storing the next chunk or transaction would write
    */
   long run(long end, long budget, Progress progress)
       throws SQLException, IOException, InterruptedException, Transactions.UnknownOutcome {
@@ -79,9 +78,7 @@ final class Transfer {
         try (Transactions.Committed next = reader.next(until, replication::await)) {
           long size = next == null ? 0 : next.walBytes();
           boolean isFull = chunk.walBytes() >= CHUNK_BYTES || chunk.walBytes() + size > left;
-          // Commit the chunk only after reading past spilledBefore. If the slot sends that
-          // transaction again, an earlier pass has already stored everything up to it, and add()
-          // discards the chunk. Until then it is unknown whether that will happen.
+          // Commit the chunk only once the reader has passed the end LSN of spilledBefore. Before that LSN, the slot may still send that transaction again. If it does, an earlier pass has already stored every event in the chunk, and add() discards the chunk.
           if ((next == null || isFull) && reader.reached() >= spilledBefore.endLsn()) {
             if (chunk.walBytes() > left) {
               needed = chunk.walBytes();

@@ -36,8 +36,7 @@ final class ConnectorStates {
   }
 
   /**
-   * Reads the connectors once. A failure to reach Connect is kept until the end, so that a worker
-   * that does not answer does not prevent the report on the database.
+   * Reads the connectors from Kafka Connect on the first call. If Connect cannot be reached, this method stores the failure instead of throwing it. The command can then still print the status of the database, and afterwards throws the exception that {@link #failure} returns.
    */
   private void readCluster() {
     try {

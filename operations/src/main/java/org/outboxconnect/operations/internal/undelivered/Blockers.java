@@ -12,14 +12,12 @@ import org.outboxconnect.storeadmin.PendingEvents.Pending;
 import org.outboxconnect.storeadmin.PendingEvents.State;
 
 /**
- * Finds the event that blocks a pending event, which is an undelivered event that is parked or
- * waiting. Its memory use grows only with the number of parked events.
+ * Finds, for each pending event, the event that blocks its delivery. A pending event is an undelivered event that is either parked or waiting, for example behind a parked event. The memory use of this class grows only with the number of parked events.
  */
 final class Blockers {
 
   /**
-   * One line of the summary that counts the parked and waiting events by the reason, topic and
-   * aggregate type of the event that blocks them.
+   * One line of the output of {@code parked list --group}. The line counts the parked and waiting events whose blocking events have the same reason for being blocked, the same topic and the same aggregate type.
    */
   record Group(
       String outbox,
@@ -70,9 +68,7 @@ final class Blockers {
   }
 
   /**
-   * Returns the event that blocks the given event. Call this method for all events in order,
-   * because it remembers the earlier ones. It returns the given event itself if that event is
-   * parked or waits for its topic, and null if it waits only for the relay.
+   * Returns the event that blocks the given event. If the given event is parked or waits for its topic, the result is that event itself. If the event waits only for the relay, the result is null. Call this method for all pending events in order, because it looks for the blocking event among the events of earlier calls.
    */
   @Nullable Pending next(Pending event) {
     if (event.state() == State.HOLDS_TOPIC) {

@@ -35,9 +35,7 @@ import picocli.CommandLine.Option;
 final class Corrections {
 
   /**
-   * The parts of an {@link Envelope} that can be corrected. An event that names its own topic
-   * stores an envelope in the column payload, which wraps the event's value together with these
-   * parts.
+   * The parts of an {@link Envelope} that can be corrected. An envelope wraps an event's value together with these parts. An event that names its own topic has such an envelope in its column {@code payload}.
    */
   private static final List<String> PARTS = List.of("topic", "partition", "key", "timestamp");
 
@@ -61,7 +59,7 @@ final class Corrections {
   private byte @Nullable [] payload;
   private @Nullable Long timestamp;
 
-  /** Reads and checks the options. Call it first. */
+  /** Reads and validates the options. Call this method before any correction is applied. */
   void prepare(Selection selection, Plan plan) {
     List<String> known = Stream.concat(ParkedEvents.COLUMNS.stream(), PARTS.stream()).toList();
     if (!known.containsAll(given.keySet())) {
@@ -115,7 +113,7 @@ final class Corrections {
   }
 
   /**
-   * Returns the new texts of the columns that the corrections change.
+   * Applies the corrections to one event. Returns the new value of each changed column as text, by column name.
    *
    * @param format the payload format that the event's headers name
    */
@@ -184,9 +182,7 @@ final class Corrections {
 
   /**
    * Returns the corrected headers. If the payload is not JSON, the result keeps the header that
-   * marks the payload's format. It then also keeps two more of the original headers, unless the
-   * correction sets them: the content type, and {@link Envelope#SENT_AT}, which says whether a
-   * Kafka record's timestamp is only the time at which the application sent it.
+   * marks the payload's format. For such a payload, the result also keeps the original content type and the original header {@link Envelope#SENT_AT}, unless the correction sets them. {@code SENT_AT} shows that the application gave its Kafka record no timestamp, so that the stored timestamp is only the time of the send.
    */
   private String headers(PayloadFormat format, @Nullable String original) {
     if (!(parse(get("headers")) instanceof ObjectNode corrected)) {
@@ -206,8 +202,7 @@ final class Corrections {
   }
 
   /**
-   * Parses JSON, and returns a missing node if the text is invalid. The parser's error is dropped,
-   * because its message would quote the text.
+   * Parses JSON, and returns a missing node if the text is invalid. The parser's exception is dropped, because its message would quote the text, and so could reveal an event's content.
    */
   private static JsonNode parse(@Nullable String text) {
     try {

@@ -112,13 +112,12 @@ public final class DeadLettersCommand {
             "Topic [%s] does not have the record".formatted(name),
             "check --topic and its retention");
       }
-      // Take the last match. An earlier record with the same position dates from before its source
-      // topic was recreated.
+      // Return the last matching record. Two dead letters can have the same position (source topic, partition and offset) if the source topic was recreated. The earlier record then comes from the old topic.
       return found.get(found.size() - 1);
     }
   }
 
-  /** Changes the selected dead letters of one consumer. */
+  /** The base class of the commands that retry or discard the selected dead letters. */
   abstract static class Change extends OfConsumer {
     @Mixin private Selection selection = new Selection();
     @Mixin ChangeOptions change = new ChangeOptions();

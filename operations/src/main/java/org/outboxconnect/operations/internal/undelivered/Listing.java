@@ -13,7 +13,7 @@ final class Listing {
   private int limit = 100;
 
   /**
-   * Returns the number of rows to fetch. It is one more than is shown, so that {@link #print} can
+   * Returns the number of rows to fetch. The number is one higher than {@code --limit}, so that {@link #print} can
    * tell whether there are further rows.
    */
   long fetchSize() {

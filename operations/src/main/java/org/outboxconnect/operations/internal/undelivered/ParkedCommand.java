@@ -86,8 +86,7 @@ public final class ParkedCommand {
   }
 
   /**
-   * One line of the list. The topic is null if it can be derived only from the relay's {@code
-   * topic.pattern}.
+   * One line of the output of {@code parked list}. The topic is null if this command cannot determine it, because it depends on the relay's setting {@code topic.pattern}.
    */
   record Row(
       String id,
@@ -103,9 +102,10 @@ public final class ParkedCommand {
       if (recorded == null
           && type != null
           && type.startsWith(Envelope.TYPE_PREFIX)
-          && type.length()
-              < Limits.AGGREGATE_TYPE_LENGTH) { // A type of the maximum length may hold a truncated
-        // topic name.
+          && type.length() < Limits.AGGREGATE_TYPE_LENGTH) {
+        // Take the topic from the aggregate type. If an application has sent the event through a
+        // Kafka producer, the type is TYPE_PREFIX followed by the topic. A type of the maximum
+        // length is not used, because the topic name in it may have been truncated.
         return type.substring(Envelope.TYPE_PREFIX.length());
       }
       return recorded;
@@ -223,9 +223,7 @@ public final class ParkedCommand {
     @Override
     void planPending(Plan plan, String outbox, PendingEvents events, Predicate<Pending> selected) {
       Counts counts = Counts.of(events, true, selected, this::corrected);
-      // Change the aggregate ID of only one event at a time. The new ID can fall into a bucket of
-      // another polling relay, which might not begin with the first of the changed events and so
-      // could send them out of order.
+      // Refuse to change the aggregate ID of several events at once. The new ID can belong to a bucket that another polling relay reads. That relay might not begin with the first of the changed events, and could therefore send them out of order.
       if (corrections.has("aggregate_id") && counts.total() > 1) {
         throw Corrections.refused(
             "Waiting events with another aggregate ID could arrive out of order",

@@ -119,7 +119,7 @@ public final class QuarantineCommand {
     }
   }
 
-  /** Resolves the selected entries in one transaction. */
+  /** The base class of the commands that retry or discard quarantined events. It changes all selected events in one transaction. */
   abstract static class Change extends OfOutbox {
     @Mixin Selection selection = new Selection();
     @Mixin private ChangeOptions change = new ChangeOptions();
@@ -184,8 +184,9 @@ public final class QuarantineCommand {
         Action action)
         throws SQLException {
       Connection connection = database.connection();
-      connection.setAutoCommit(
-          false); // After a failure, closing the connection rolls the transaction back.
+      // Begin a transaction. A failure needs no explicit rollback, because closing the connection
+      // rolls the transaction back.
+      connection.setAutoCommit(false);
       quarantine.lowerCount(entries);
       Set<String> done = new HashSet<>();
       for (Entry entry : entries) {

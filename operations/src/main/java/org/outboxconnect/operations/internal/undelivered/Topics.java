@@ -22,7 +22,7 @@ final class Topics {
   private Topics() {}
 
   /**
-   * Passes every record that the topic has now to the action.
+   * Reads the topic up to its current end, and passes each record to the action.
    *
    * @return false if the topic does not exist
    */
