@@ -19,9 +19,7 @@ import org.outboxconnect.scan.internal.Routine.Call;
 import org.outboxconnect.scan.internal.Routine.Scope;
 
 /**
- * Finds dual writes by following calls and in-process events through the scanned program, until it
- * reaches a routine (a method or function) that both publishes a message and writes to the
- * database. Each dual write is reported once, in the innermost routine that does both.
+ * Finds dual writes in the source code of a scanned program. The analysis follows calls and in-process events, such as Spring's application events. It looks for a <i>routine</i>, which is a method or function, that both publishes a message and writes to the database. Each dual write is reported once, in the innermost routine that does both.
  */
 public final class Analysis {
 
@@ -41,7 +39,7 @@ public final class Analysis {
      */
     SENDS,
     WRITES,
-    /** The code writes, or does something that a transaction may turn into a write. */
+    /** The code writes to the database, or makes a call that may cause a write when a transaction commits. An example is a setter of an entity that an ORM manages. */
     MAY_CHANGE
   }
 
@@ -49,8 +47,7 @@ public final class Analysis {
    * The effects of a routine or call that are passed on to its callers.
    *
    * @param publishes the published messages that have not yet been reported as part of a dual write
-   * @param notices the sends in exception handlers, and the callbacks of sends, that would share a
-   *     caller's transaction
+   * @param notices the places about which the report adds a caution, because they behave differently once a send goes through the outbox. These are sends in exception handlers, and callbacks that are attached to a send. A place is included only if it would run in a caller's transaction.
    */
   private record Effects(Set<Effect> kinds, Set<Publish> publishes, Set<Place> notices) {
     Effects() {
@@ -71,21 +68,20 @@ public final class Analysis {
     return findings;
   }
 
-  /** Where hand-written code publishes the rows of an outbox table. */
+  /** Returns the locations, as {@code path:line}, at which hand-written code publishes the rows of an outbox table. */
   Set<String> relays() {
     return relays;
   }
 
-  /** Where code writes to an outbox. */
+  /** Returns the locations, as {@code path:line}, at which the code writes to an outbox. */
   Set<String> outboxWrites() {
     return outboxWrites;
   }
 
   private Effects effectsOf(Routine routine, int depth) {
-    if (depth < MAX_DEPTH
-        && known.putIfAbsent(routine, new Effects())
-            == null) { // The empty placeholder keeps the analysis of a recursive routine from
-      // looping.
+    // Store an empty result before analyzing the routine. If the routine is recursive, the nested
+    // call finds that result instead of starting the same analysis again.
+    if (depth < MAX_DEPTH && known.putIfAbsent(routine, new Effects()) == null) {
       known.put(routine, analyze(routine, depth));
     }
     return known.getOrDefault(routine, new Effects());
@@ -142,8 +138,7 @@ public final class Analysis {
   }
 
   /**
-   * Adds the messages that are published by the listeners that may receive the in-process event
-   * raised at this place.
+   * Follows a call that raises an in-process event. It finds the listeners that may receive the event, and adds the messages that those listeners publish to {@code publishes}.
    */
   private void raise(Place place, Set<Publish> publishes, int depth) {
     Argument event = place.call().argument(0);
@@ -180,9 +175,7 @@ public final class Analysis {
   }
 
   /**
-   * Fills in a message's event or topic from the call's argument, if the called routine takes it as
-   * a parameter. Returns empty if the argument's type shows that the listener cannot receive the
-   * event.
+   * Completes a message that a called routine publishes, with the argument of the call at {@code place}. The called routine may take the message's topic as a parameter, or the in-process event whose listener sends the message. This method then fills in that topic or event from the argument. Returns empty if the argument's type shows that the listener cannot receive the event.
    */
   private Optional<Publish> bind(Publish publish, Place place) {
     Argument argument = place.call().argument(publish.parameter());

@@ -44,9 +44,7 @@ import org.outboxconnect.storeadmin.OutboxAdmin;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
 /**
- * An outbox in MongoDB. A <i>pass</i>, which is one run through the cursor of {@link #pending},
- * reads one majority-committed snapshot in the order of the sequence numbers. A <i>held</i> event
- * is one that has to wait, and that a relay has flagged so that normal polls skip it.
+ * Reads and updates the events of an outbox in MongoDB. Each event has a sequence number, which orders it within its aggregate. A <i>pass</i> is one run through the cursor of {@link #pending}. Each pass reads one majority-committed snapshot in the order of the sequence numbers. A <i>held</i> event has to wait, for example behind a parked event. A relay sets a flag on such an event, so that normal polls skip it.
  */
 public final class MongoEvents extends MongoState {
 
@@ -55,8 +53,7 @@ public final class MongoEvents extends MongoState {
 
   /**
    * The minimum number of events for which {@link #mark} uses transactions, which are faster for a
-   * backlog. It marks fewer events without a transaction, because a relay that freezes during a
-   * transaction keeps its locks for a minute.
+   * backlog. A smaller batch is marked as published without a transaction, because a transaction has a drawback: if the relay freezes, the open transaction keeps its locks for a minute.
    */
   private static final int BACKLOG = 500;
 
@@ -67,13 +64,12 @@ public final class MongoEvents extends MongoState {
           Projections.computed(StoredForm.MEASURED_SIZE, SIZE));
 
   /**
-   * The projection that adds the content of short events that are not held, which saves a second
-   * query. A page then has at most 4 MiB.
+   * A projection that returns the fields of {@link #SUMMARY}, and also the payload and headers of each small event that is not held. The relay then needs no second query for those events. A small event has at most 2 KiB, so one page of the cursor has at most 4 MiB.
    */
   private static final Bson WITH_SHORT_CONTENT =
       Projections.fields(SUMMARY, ifShort(StoredForm.PAYLOAD), ifShort(StoredForm.HEADERS));
 
-  /** The error code for a hint whose index does not exist. */
+  /** The error code that MongoDB returns if a query's hint names an index that does not exist. */
   private static final int BAD_VALUE = 2;
 
   private static final long INDEX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -87,8 +83,7 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Lists the unpublished events of these buckets. Until {@code outboxctl install} has added the
-   * indexes for polling and for held events, every pass includes the held events.
+   * Lists the unpublished events of these buckets. Skipping the held events needs the indexes {@code POLL} and {@code HELD}. Until {@code outboxctl install} has added those indexes, every pass includes the held events, even if {@code includesHeld} is false.
    */
   @Override
   public Cursor pending(Set<Integer> buckets, boolean includesHeld, Predicate<Item> wanted) {
@@ -98,8 +93,7 @@ public final class MongoEvents extends MongoState {
         if (!includesHeld) {
           return inOrder(and(IS_NOT_HELD, inBuckets), POLL, WITH_SHORT_CONTENT);
         }
-        // Clear the held flag of published events. Earlier releases leave it set, and it would hide
-        // the event from polls if the event were replayed.
+        // Clear the held flag of published events. Relays of earlier releases leave the flag set when they publish an event. If an operator then replayed that event, to publish it again, the flag would hide the event from polls.
         events.updateMany(
             and(IS_HELD, eq(StoredForm.PENDING, null)),
             Updates.unset(StoredForm.HELD),
@@ -144,8 +138,7 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Finds the matching events that are not replays, oldest first. The query has no hint, so that it
-   * also works before {@code outboxctl install} has added its index.
+   * Finds the events that match the filter, oldest first. It omits replays, which are events that an operator has asked to publish again. The query has no index hint, so that it also works before {@code outboxctl install} has added the index {@link #AGE}.
    */
   private FindIterable<BsonDocument> byAge(Bson filter) {
     return events
@@ -246,7 +239,7 @@ public final class MongoEvents extends MongoState {
       events.updateMany(withKeys(items.stream().map(Item::key)), update);
       return;
     }
-    // Mark in parallel transactions, because marking takes the server longer than all other work. A
+    // Mark the events as published in parallel transactions, because marking takes the server longer than all of the relay's other work. A
     // transaction writes one oplog entry instead of one for each event, and two transactions can
     // use two of the server's cores.
     Parallel.map(
@@ -289,8 +282,7 @@ public final class MongoEvents extends MongoState {
   }
 
   /**
-   * Signals new events from a change stream. It needs no resume token, because the first signal
-   * makes the relay read whatever the stream has missed.
+   * Follows the collection's change stream, and runs {@code signal} for each new event to wake the relay. This method also runs {@code signal} as soon as the stream is open, which makes the relay read any events that were written earlier. The stream therefore needs no resume token.
    */
   @Override
   public void watch(Runnable signal) throws InterruptedException {

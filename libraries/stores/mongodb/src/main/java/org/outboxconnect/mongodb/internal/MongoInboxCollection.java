@@ -11,7 +11,7 @@ import org.bson.conversions.Bson;
 import org.outboxconnect.document.internal.Definition;
 import org.outboxconnect.document.internal.StoredForm;
 
-/** The collection {@code inbox}. Its index shows that it is installed. */
+/** Creates, checks and drops the collection {@code inbox}. The inbox counts as installed if the collection has our TTL index. */
 public record MongoInboxCollection(MongoDatabase database) implements Definition {
 
   private static final String INDEX = "outbox_connect_expiry";
@@ -34,8 +34,8 @@ public record MongoInboxCollection(MongoDatabase database) implements Definition
 
   @Override
   public void create() {
-    if (exists()) { // Do not create an existing index again, because a consumer may lack the
-      // privilege createIndex.
+    // Do not create an existing index again, because a consumer may lack the privilege createIndex.
+    if (exists()) {
       return;
     }
     inbox()

@@ -27,8 +27,7 @@ import org.outboxconnect.storeadmin.Finding;
 class MongoOutboxCollections implements Definition {
 
   /**
-   * An index of the events. Query hints refer to it by its keys, so it still works under another
-   * name.
+   * Describes a partial index of the collection of events. Query hints identify the index by its keys instead of its name, so the hints also work if the index was created under another name.
    */
   record Index(String name, Bson keys, Bson filter) {}
 
@@ -87,7 +86,7 @@ class MongoOutboxCollections implements Definition {
     this.state = database.getCollection(name + StoredForm.STATE_SUFFIX);
   }
 
-  /** Reads the shared state; empty if the outbox is not installed. */
+  /** Reads the document that holds the state that the relays share, such as which relay owns which bucket. Returns empty if the outbox is not installed. */
   public Optional<EventCollection.Versioned> state() {
     return Optional.ofNullable(state.find(Filters.eq(StoredForm.STATE_KEY)).first())
         .filter(found -> found.get(VERSION) instanceof Number && found.get(TEXT) instanceof String)
@@ -175,7 +174,9 @@ class MongoOutboxCollections implements Definition {
           new IndexOptions().name(EXPIRY_INDEX).sparse(true).expireAfter(0L, TimeUnit.SECONDS));
     }
     if (!isInstalled) {
-      counters.createIndex(Indexes.ascending("_id")); // creates the collection if it is missing
+      // Create the collection of counters if it is missing. Every collection has an index on _id,
+      // so this call has no other effect.
+      counters.createIndex(Indexes.ascending("_id"));
       state.updateOne(
           Filters.eq(StoredForm.STATE_KEY),
           Updates.setOnInsert(new Document(VERSION, 0L).append(TEXT, "")),

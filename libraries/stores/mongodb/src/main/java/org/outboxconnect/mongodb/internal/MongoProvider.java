@@ -37,7 +37,7 @@ import org.outboxconnect.storeadmin.StoreUrl;
 /** Provides the store for URLs that begin with {@code mongodb://} or {@code mongodb+srv://}. */
 public final class MongoProvider extends DocumentProvider {
 
-  /** The error codes for a missing collection, and for the missing index of a hint. */
+  /** MongoDB's error codes for a query hint that names a missing index (2), and for a missing collection (26). */
   private static final Set<Integer> MISSING = Set.of(2, 26);
 
   private static final int NO_REPLICA_SET = 123;
@@ -88,9 +88,8 @@ public final class MongoProvider extends DocumentProvider {
   }
 
   /**
-   * Parses the URL with its login. For a {@code mongodb+srv} URL, the driver looks up further
-   * options in DNS while it parses. The driver's error can quote the URL, so it is omitted if it
-   * may contain a secret.
+   * Inserts the user name and password into the URL, and parses the result. For a {@code mongodb+srv} URL, the driver looks up further
+   * options in DNS while it parses. The driver's error message can quote the URL, so this method omits that message from its own exception if the message may contain a secret.
    */
   private static ConnectionString parse(StoreUrl url, @Nullable DnsClient dns) {
     String login =
@@ -149,10 +148,9 @@ public final class MongoProvider extends DocumentProvider {
 
   @Override
   protected Failure classify(RuntimeException failure) {
-    if (failure.getCause()
-        instanceof
-        MongoSocketException) { // Check the cause first, so that a network failure during a login
-      // does not count as a refused login.
+    // Check the exception's cause first, so that a network failure during a login does not count as
+    // a refused login.
+    if (failure.getCause() instanceof MongoSocketException) {
       return Failure.UNAVAILABLE;
     } else if (failure instanceof MongoSecurityException
         || (failure instanceof MongoServerException

@@ -21,7 +21,7 @@ import org.outboxconnect.storeadmin.Finding;
 /** Gives access to one MongoDB database. Closing this store closes the client. */
 public final class MongoStore implements DocumentDatabase {
 
-  /** The error codes for a missing privilege, on a server and on Atlas. */
+  /** The error codes for a missing privilege: 13 from a MongoDB server, and 8000 from Atlas. */
   public static final Set<Integer> DENIED = Set.of(13, 8000);
 
   private static final int NOT_SUPPORTED_ON_VIEW = 166;
@@ -45,7 +45,7 @@ public final class MongoStore implements DocumentDatabase {
         .withReadPreference(ReadPreference.primary());
   }
 
-  /** Returns the names of a collection's indexes; none for a view. */
+  /** Returns the names of a collection's indexes, or an empty set if the collection is a view. */
   static Set<String> indexesOf(MongoCollection<Document> collection) {
     try {
       return collection.listIndexes().map(index -> index.getString("name")).into(new HashSet<>());

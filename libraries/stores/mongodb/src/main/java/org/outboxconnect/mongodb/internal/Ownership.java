@@ -13,17 +13,16 @@ import org.outboxconnect.document.internal.Failure;
 import org.outboxconnect.document.internal.StoredForm;
 
 /**
- * Distinguishes our collection from an application's collection with the same name.
+ * Distinguishes a collection of Outbox Connect from an application's collection with the same name.
  *
- * @param ours matches the documents that we store in it
+ * @param ours a filter that matches the documents that Outbox Connect stores in the collection
  */
 record Ownership(MongoDatabase database, String name, Bson ours) {
 
   private static final List<String> OTHER_FIELDS = List.of("_id", StoredForm.EXPIRES_AT);
 
   /**
-   * Checks a collection before an installation. It must be unused or have only our documents, which
-   * can be written before the installation.
+   * Checks that an outbox or inbox can be installed in the collection. The collection must be unused, or contain only documents that match {@code ours}. Such documents are accepted because a service can write them before the installation.
    */
   void requireAvailable() {
     if (ifAllowed(this::isView)
@@ -34,8 +33,7 @@ record Ownership(MongoDatabase database, String name, Bson ours) {
   }
 
   /**
-   * Checks that the collection of an existing installation is still ours. It may also have invalid
-   * documents, and indexes that the user has added.
+   * Checks that the collection of an existing installation has not been replaced by an application's collection. Unlike {@link #requireAvailable}, this check accepts invalid documents beside ours, and indexes that the user has added.
    */
   void requireNotReplaced() {
     if (ifAllowed(this::isView) || ifAllowed(() -> has(Filters.empty()) && !has(ours))) {

@@ -5,8 +5,7 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a polling relay, in a Connect task or embedded, reaches the PostgreSQL server. Its {@code
- * toString} has no secrets.
+ * Opens a polling relay's connections to the PostgreSQL server. The relay can be a Connect task or an embedded relay. An implementation's {@code toString} must not reveal secrets.
  */
 public interface Endpoint extends Connections {
 
@@ -25,14 +24,13 @@ public interface Endpoint extends Connections {
   }
 
   /**
-   * The name of an embedded relay; null for a Connect task. The two also apply the {@link
-   * SessionOptions} differently. A task passes them as startup options when it connects. An
+   * Returns the name of an embedded relay, or null for a Connect task. Callers also use the result to distinguish the two kinds of relay, which apply the {@link SessionOptions} differently. A task passes them as startup options when it connects. An
    * embedded relay sets them after connecting, once it has checked that the connection does not go
    * through a pooler.
    */
   @Nullable String instance();
 
-  /** Whether the relay may keep a second connection during a backlog. */
+  /** Whether the relay may keep a second connection open during a backlog, to mark events as published. */
   default boolean allowsSecondConnection() {
     return true;
   }

@@ -10,19 +10,17 @@ import org.postgresql.Driver;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects and classifies failures, for both the CDC and the polling relay. */
+/** Opens JDBC connections and classifies SQL failures, for both the CDC and the polling relay. */
 public final class Jdbc {
 
   private static final Logger LOG = LoggerFactory.getLogger(Jdbc.class);
 
   /**
-   * Matches the SQLSTATEs that a retry does not fix: errors of login, database, syntax or
-   * privilege, feature or data, corruption, a trigger's exception, a NOT NULL or CHECK constraint,
-   * and a missing WAL file.
+   * Matches the SQLSTATEs of errors that a retry does not fix. These are a refused login (28), a missing database (3D), a syntax error or missing privilege (42), an unsupported feature (0A), invalid data (22), corruption (XX), an exception that a trigger has raised (P0), a violated NOT NULL or CHECK constraint (23502, 23514), and a missing WAL file (58P01).
    */
   private static final String PERMANENT_STATES = "(28|3D|42|0A|22|XX|P0).*|23502|23514|58P01";
 
-  /** How long periodic work waits for a lock before it skips its round. */
+  /** The {@code lock_timeout} for a relay's periodic jobs. A job that does not get a lock in this time gives up until its next run. */
   public static final String PERIODIC_LOCK_TIMEOUT = "100ms";
 
   private Jdbc() {}
@@ -64,7 +62,7 @@ public final class Jdbc {
         .toList();
   }
 
-  /** Closes a connection and ignores a failure, because a connection that is gone holds nothing. */
+  /** Closes a connection. A failure is ignored, because it means that the connection is already gone, and there is nothing left to release. */
   public static void close(Connection connection) {
     try {
       connection.close();

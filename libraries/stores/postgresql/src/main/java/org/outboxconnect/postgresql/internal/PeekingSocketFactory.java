@@ -10,19 +10,17 @@ import java.net.SocketTimeoutException;
 import javax.net.SocketFactory;
 
 /**
- * Creates sockets that answer the driver's peek at once, and on which a thread can then wait. A
- * <i>peek</i> is the driver's check whether the server has sent anything. pgjdbc peeks with a read
- * that times out after one millisecond, which would delay every notification and every batch. See
+ * Creates sockets on which the JDBC driver can check for new data without a delay. That check is called a <i>peek</i>. pgjdbc peeks with a read that times out after one millisecond. On a normal socket, that wait would delay every notification and every batch of events. These sockets answer a peek at once. If the peek has found nothing, the thread can wait for data with {@link #awaitBytes}. See
  * docs/development/rationale.md#why-has-a-relay-that-listens-sockets-of-its-own.
  */
 public final class PeekingSocketFactory extends SocketFactory {
 
-  /** The timeout of the driver's peek. A read with this timeout doesn't wait at all. */
+  /** The timeout of the driver's peek. On this factory's sockets, a read with this timeout does not wait at all. */
   public static final int PEEK_MILLIS = 1;
 
   private static final ThreadLocal<PeekingSocket> EMPTY = new ThreadLocal<>();
 
-  /** Called by the driver. */
+  /** Creates the factory. The driver calls this constructor if its property {@code socketFactory} names this class. */
   public PeekingSocketFactory() {}
 
   @Override
@@ -62,16 +60,14 @@ public final class PeekingSocketFactory extends SocketFactory {
    * the socket's buffer, for the driver to read.
    *
    * @return whether bytes have arrived
-   * @throws IOException if the connection has ended, which the driver's peek would not report
+   * @throws IOException if the connection has been closed. The driver's peek would not report that.
    */
   public static boolean awaitBytes(int maxMillis) throws IOException, InterruptedException {
     PeekingSocket socket = EMPTY.get();
-    if (socket == null
-        || socket
-            .isClosed()) { // A closed socket can be left over from an earlier task, because Connect
-      // reuses threads.
-      // There is no socket to wait on, because the driver has not peeked yet or uses another
-      // factory. Pause briefly, and let the caller try to read.
+    if (socket == null || socket.isClosed()) {
+      // There is no open socket to wait on, so pause briefly and let the caller try to read. The
+      // socket is null if the driver has not peeked yet, or uses another socket factory. A closed
+      // socket can be left over from an earlier task, because Kafka Connect reuses threads.
       Thread.sleep(1);
       return true;
     }

@@ -14,9 +14,7 @@ import org.outboxconnect.contract.internal.Daemons;
 import org.postgresql.PGConnection;
 
 /**
- * Borrows connections from a data source whose login the relay cannot read. Closing such a
- * connection aborts it, so that the pool never lends it to the application with the relay's locks
- * and settings.
+ * Borrows the relay's connections from the application's data source. The relay uses this class if it cannot read the data source's URL and credentials, and so cannot open connections of its own. Closing a borrowed connection aborts it instead of returning it for reuse. The pool therefore never lends the application a connection that still has the relay's locks and settings.
  */
 final class PoolEndpoint implements Endpoint {
 
@@ -50,8 +48,7 @@ final class PoolEndpoint implements Endpoint {
   }
 
   /**
-   * Fails unless the pool can lend a second connection. It borrows on another thread, because some
-   * pools wait without limit.
+   * Fails unless the pool can lend a second connection, so that the relay does not take the application's only connection. The test borrows a connection on another thread and waits for a limited time, because some pools wait for a free connection indefinitely.
    */
   private void requireSpare() throws SQLException {
     if (hasSpare) {

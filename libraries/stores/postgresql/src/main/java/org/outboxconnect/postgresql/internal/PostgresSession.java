@@ -24,17 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A polling relay's session with PostgreSQL. Its connection holds the advisory locks through which
- * the relay owns its buckets, reads events, and marks them as published. The connection is always
- * in autocommit mode.
+ * A polling relay's session with PostgreSQL. The session's connection holds the advisory locks through which the relay owns its buckets. The relay also reads events and marks them as published on that connection, which is always in autocommit mode.
  */
 public final class PostgresSession implements StoreSession {
 
   /**
-   * Marks events as published. It matches IDs as well as positions, because another event may have
+   * The statement that marks events as published. It matches each event's ID as well as its <i>position</i>, which is the row's number from the table's sequence. The ID is needed because another event may have
    * the same position after a TRUNCATE. {@code IS TRUE} keeps the planner from turning the subquery
    * for the IDs into a join, whose plan could start by reading all unpublished rows. The setting
-   * {@code outbox.marking} lets the table skip its validation rules.
+   * {@code outbox.marking} tells the table's validation that it need not check the updated rows again.
    */
   private static final String MARK =
       """
@@ -66,9 +64,7 @@ public final class PostgresSession implements StoreSession {
       """;
 
   /**
-   * Each periodic table check normally restarts reading at the first position. While events are
-   * held back, only one in this many checks does so, because such a read has to scan all of the
-   * waiting events again.
+   * Limits how often the session <i>rewinds</i>, which makes the next read start at the table's first position. Normally, the session rewinds after every periodic check of the table ({@link #verify}). While events are held back, for example behind a parked event, it rewinds only once in this many checks, because the next read has to scan all of those events again.
    */
   private static final int CHECKS_PER_REWIND = 60;
 
@@ -105,13 +101,11 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Keeps the session from timing out. It runs on the renewal's thread, and the driver serializes
-   * the statements of the two threads.
+   * Keeps the session from timing out. This method runs on the background thread of {@link Renewal}, and shares the connection with the relay's thread. That is safe because the driver runs only one statement at a time.
    */
   private void keepAlive() throws SQLException {
     Queries.run(connection, "SELECT 1");
-    // Take the notifications, or the driver would collect them without limit while Connect does not
-    // poll the task, for example because the task is paused.
+    // Remove the received notifications from the driver, and remember only that there were some. Without this, the driver would collect notifications without limit while Connect does not poll the task, for example because the task is paused.
     if (connection.unwrap(PGConnection.class).getNotifications().length > 0) {
       notified.set(true);
     }
@@ -154,15 +148,13 @@ public final class PostgresSession implements StoreSession {
           if (System.nanoTime() - nextCheckNanos >= 0) {
             verify();
             if (!scan.excludesEvents(query) || ++checksWhileHolding % CHECKS_PER_REWIND == 0) {
-              // Read from the first position again. That finds rows whose published_at was cleared,
-              // and rows that got a low position after an undetected setval on the sequence.
+              // Read from the first position again. That finds old rows that have become unpublished again because someone cleared their published_at. It also finds new rows that got a low position because someone lowered the sequence with setval, which the relay cannot always detect.
               scan.rewind();
             }
             nextCheckNanos = System.nanoTime() + store.checkInterval.toNanos();
           }
           if (store.settings.listens()) {
-            // Discard the notifications: the query will see their events, and the driver would keep
-            // them all.
+            // Discard the received notifications, so that they do not accumulate in the driver. They are not needed, because the following query sees the events that they announce.
             connection.unwrap(PGConnection.class).getNotifications();
           }
           Optional<Batch> batch = scan.read(query);
@@ -195,9 +187,7 @@ public final class PostgresSession implements StoreSession {
   }
 
   /**
-   * Whether the rows of the last read are durable. That this session still owns its buckets needs
-   * no separate proof, because the statement that follows a read shows that the session, and so its
-   * locks, still exist.
+   * Whether the rows of the last read are durable. The caller also needs to know that this session still owns its buckets, but that takes no separate check. Each read is followed by another statement on the same connection. The success of that statement shows that the database session, and therefore its advisory locks, still existed after the read.
    */
   @Override
   public boolean isConfirmed() {
@@ -206,8 +196,7 @@ public final class PostgresSession implements StoreSession {
 
   /**
    * Marks events as published. If {@code confirm} is true, this method always makes a synchronous
-   * commit, even if it marks no row. That commit also makes the events durable that writers have
-   * committed asynchronously.
+   * commit, even if it marks no row. That commit also flushes all earlier WAL. The events that the relay has read are then durable, even if their writers committed asynchronously.
    */
   @Override
   public void mark(List<Event> events, boolean confirm) throws StoreException {
@@ -244,9 +233,9 @@ public final class PostgresSession implements StoreSession {
         return statement.execute(FLUSH.formatted(write));
       } catch (SQLException e) {
         if (Problem.concernsTable(e)) {
-          statement.execute(
-              "ROLLBACK"); // End the failed transaction, because verify() runs next on this
-          // connection.
+          // End the failed transaction, because further statements run on this connection after
+          // such a failure: either the write with WRITE_ROW, or the checks of verify().
+          statement.execute("ROLLBACK");
         }
         throw e;
       }
@@ -297,16 +286,14 @@ public final class PostgresSession implements StoreSession {
 
   @Override
   public boolean awaitCommit(long maxMillis) throws StoreException {
-    // Wait for longer than PEEK_MILLIS. A timeout of 0 would wait forever, and with a timeout of
-    // exactly PEEK_MILLIS, the socket would not wait at all.
+    // Use a timeout above PEEK_MILLIS, which is 1 ms, because the two lower values have special meanings. With 0, the driver would wait forever. With exactly PEEK_MILLIS, a socket from PeekingSocketFactory would not wait at all.
     int millis = (int) Math.max(PeekingSocketFactory.PEEK_MILLIS + 1, maxMillis);
     return notified.getAndSet(false)
         || call(() -> connection.unwrap(PGConnection.class).getNotifications(millis).length > 0);
   }
 
   /**
-   * Runs an operation and translates its failure. If an object or a privilege is missing, it first
-   * runs the table check, which has the better message.
+   * Runs an operation, and converts an SQL failure into a {@link StoreException}. If the operation fails on a missing object or privilege, this method first checks the table with {@link #verify}. If that check also fails, its error is thrown instead, because it explains the problem better.
    */
   private <T> T call(Operation<T> operation) throws StoreException {
     return translated(

@@ -5,10 +5,10 @@ import java.util.Optional;
 import org.outboxconnect.relay.store.StoreException;
 
 /**
- * What keeps the relay from working.
+ * Describes a problem that keeps the relay from working.
  *
- * @param key the connector's setting that it concerns
- * @param text what was expected, what was found, and what to do; no secrets
+ * @param key the name of the connector setting that the problem concerns
+ * @param text a message that says what was expected, what was found, and what to do. It must not contain secrets.
  */
 public record Problem(String key, String text) {
 
@@ -17,8 +17,7 @@ public record Problem(String key, String text) {
   static final String NOTIFY = "notify.enabled";
 
   /**
-   * The hint for a protocol violation. PgBouncer reports that error if a client passes session
-   * settings when it connects, because it cannot preserve them.
+   * The advice that is appended to the error "protocol violation" (SQLSTATE 08P01). PgBouncer reports that error if a client passes session settings when it connects, because PgBouncer cannot preserve those settings.
    */
   private static final String POOLER =
       " [Hint: if that is a pooler, give the host and port of the server itself]";

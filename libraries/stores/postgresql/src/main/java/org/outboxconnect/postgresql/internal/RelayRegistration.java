@@ -10,16 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers the polling relay for an outbox, so that its write functions leave rows in every mode.
- * If the schema has no registry, a connector only logs a warning and still relays the outbox,
- * whereas an embedded relay refuses it.
+ * Registers the polling relay in {@code outbox_registry}. The outbox's write functions then leave each event in the table, whatever the write mode, so that polling can find it. If the schema has no registry, a connector only logs a warning and still relays the outbox. An embedded relay refuses to relay such an outbox.
  */
 final class RelayRegistration {
 
   private static final Logger LOG = LoggerFactory.getLogger(RelayRegistration.class);
 
   /**
-   * Finds the schemas that have one of our functions. The owner is checked because any role could
+   * Finds the schemas in which Outbox Connect has installed the function with a given name. The query checks the function's owner, because any role could
    * create a function with this name.
    */
   private static final String HOMES =
@@ -32,8 +30,7 @@ final class RelayRegistration {
           .formatted(Installations.CONTAIN_FUNCTION);
 
   /**
-   * Finds the slot through which CDC relays an outbox. If no relay is registered, a slot counts if
-   * it has the name that the registry gives for the outbox, and the table is published.
+   * Returns the name of the outbox's slot if a CDC relay serves the outbox. That is the case if the registry names a CDC relay. If no relay is registered, the query assumes a CDC relay if two conditions hold: a slot exists with the name that the registry gives for the outbox, and a publication includes the outbox table.
    */
   private static final String SERVED_BY_CDC =
       """
@@ -46,7 +43,7 @@ final class RelayRegistration {
 
   private List<String> logged = List.of();
 
-  /** Registers again, because the registry can change, and logs each warning once. */
+  /** Registers the relay, and logs the warnings that the previous registration did not return. The relay repeats the registration periodically, because the registry can change while the relay runs. */
   void renew(Connection connection, OutboxTable table, PostgresStore store) throws SQLException {
     List<String> warnings = register(connection, table, store);
     warnings.stream().filter(text -> !logged.contains(text)).forEach(text -> LOG.warn("{}", text));
@@ -54,8 +51,7 @@ final class RelayRegistration {
   }
 
   /**
-   * Registers again, but skips this round if a table is locked. Reading and marking need none of
-   * the tables that registering uses, so they continue meanwhile.
+   * Registers the relay like {@link #renew}, but gives up until the next call if a table that the registration uses is locked. The relay does not need those tables to read events or to mark them as published, so it keeps delivering events instead of waiting for the lock.
    */
   void renewUnlessLocked(Connection connection, OutboxTable table, PostgresStore store)
       throws SQLException {

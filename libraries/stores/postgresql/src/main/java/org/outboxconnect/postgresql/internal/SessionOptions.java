@@ -18,15 +18,14 @@ public final class SessionOptions {
 
   private static final int CONNECT_SECONDS = 10;
 
-  /** After this much silence, the connection counts as broken. */
+  /** The driver treats a connection as broken if it has waited this many seconds for data from the server. */
   private static final int SOCKET_SECONDS = 30;
 
   /**
    * The settings of each of the relay's database sessions. With the TCP keepalives, the server
    * notices within 25 seconds that the relay's host has vanished, and then frees that relay's
    * locks. Each query is planned only once, because planning takes five times as long as reading a
-   * few events. The {@code enable_*} settings make the plans use the index on position, even if the
-   * statistics still describe a table that was empty a minute ago.
+   * few events. The {@code enable_*} settings make the plans use the index on the outbox's column {@code position}. Without them, the planner could avoid the index if the table has just filled up, and its statistics still describe it as empty.
    */
   private static final SessionSettings FIXED =
       SessionSettings.BASE
@@ -46,25 +45,25 @@ public final class SessionOptions {
 
   private SessionOptions() {}
 
-  /** The driver's settings. */
+  /** Returns the connection properties for the JDBC driver. Pass true if the connection will wait for notifications with {@code LISTEN}. */
   public static Properties driverProperties(boolean listens) {
     Properties properties = new Properties();
-    properties.setProperty(
-        "targetServerType", "primary"); // After a failover, the host name may point to a standby.
+    // Connect only to a primary, because the host name may point to a standby after a failover.
+    properties.setProperty("targetServerType", "primary");
     properties.setProperty("ApplicationName", Endpoint.APPLICATION);
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("loginTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(SOCKET_SECONDS));
     properties.setProperty("tcpKeepAlive", "true");
-    properties.setProperty(
-        "logServerErrorDetail", "false"); // An error's DETAIL may quote a row's data.
+    // Keep a server error's DETAIL out of exception messages, because it may quote a row's data.
+    properties.setProperty("logServerErrorDetail", "false");
     if (listens) {
       properties.setProperty("socketFactory", PeekingSocketFactory.class.getName());
     }
     return properties;
   }
 
-  /** The server's settings, as the value of the driver's {@code options}. */
+  /** Returns the server settings as a value for the driver's property {@code options}, which applies them when the connection opens. */
   public static String atStartup(Duration sessionTimeout) {
     return settings(sessionTimeout).startupOptions();
   }
@@ -83,7 +82,7 @@ public final class SessionOptions {
   }
 
   /**
-   * Adds the session timeouts to the fixed settings. Keepalives do not detect a frozen relay,
+   * Returns the settings of {@link #FIXED} together with three timeouts. The timeouts are needed because TCP keepalives do not detect a frozen relay,
    * because the kernel of its host still answers them. These timeouts end the database session of
    * such a relay, whether the server is waiting for the next statement or for the relay to read a
    * result.

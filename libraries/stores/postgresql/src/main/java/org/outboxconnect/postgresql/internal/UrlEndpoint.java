@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Queries;
 import org.postgresql.Driver;
 
-/** Connects to a URL, outside any pool. */
+/** Opens an embedded relay's connections directly from a JDBC URL, without a connection pool. */
 final class UrlEndpoint implements Endpoint {
 
   static final String SCHEME = "jdbc:postgresql:";
@@ -28,7 +28,7 @@ final class UrlEndpoint implements Endpoint {
     }
   }
 
-  /** Supplies the login. It is called for each connection, because passwords rotate. */
+  /** Supplies the current {@link Login}. The supplier is called for each new connection, because the password can be changed while the relay runs. */
   private final Supplier<Login> logins;
 
   private final String instance;
@@ -38,7 +38,7 @@ final class UrlEndpoint implements Endpoint {
     this.instance = instance;
     Login login = logins.get();
     // Reject a URL that is malformed or has credentials before the host. The driver would log such
-    // a URL, and repeat it in its error message.
+    // a URL, and repeat it in its error message, which could reveal the password.
     if (login.url().matches("(?s)[^?]*@.*") || Driver.parseURL(login.url(), null) == null) {
       throw new IllegalArgumentException(
           "The relay's database URL is invalid. [Hint: use jdbc:postgresql://host:5432/database, and pass the user and password separately]");

@@ -19,17 +19,16 @@ import org.outboxconnect.relay.store.StoreSettings;
 import org.outboxconnect.sql.internal.Sql;
 import org.outboxconnect.storeadmin.ReplayHeaders;
 
-/** Reads the content of the events that a {@link Scan} has chosen, up to the size of a batch. */
+/** Reads batches of events for the polling relay. A {@link Scan} chooses the events. This class then loads their content, such as payloads and headers, until the batch reaches its size limit. */
 final class EventReader {
 
   /**
-   * An event's size and its row. The row is null if the event was larger than the size up to which
-   * the query loaded content, which at first is an equal share of the batch's size limit.
+   * An event's size and its row. A query in {@link #load} measures every event, but loads only the events up to a given size. The row is null if the event is larger than that size. For the first query of a batch, that size is at most the batch's size limit divided by the number of events.
    */
   private record Measured(long bytes, @Nullable EventRow row) {}
 
   /**
-   * The rows of the first {@code covered} of the requested events. An event that has been published
+   * The rows that fit into one batch. {@code covered} is the number of requested events, counted from the start of the list, that the batch accounts for. An event that has been published
    * or deleted in the meantime has no row.
    */
   private record Content(List<EventRow> rows, int covered) {}
@@ -73,7 +72,7 @@ final class EventReader {
     cursor = Scan.START;
   }
 
-  /** Whether the next read begins a scan of the lanes. */
+  /** Whether this reader uses a {@link LaneScan}, and its next read starts at the beginning of the table. */
   boolean beginsScan() {
     return hasLanes() && cursor == Scan.START;
   }
@@ -129,8 +128,7 @@ final class EventReader {
   }
 
   /**
-   * Measures events, and loads those of up to {@code maxBytes}. Rows are matched by ID, because
-   * another event may have reused an event's position since the scan.
+   * Measures the size of each event, and loads the content of the events that have at most {@code maxBytes}. The query selects rows by the column {@code position}. This method also compares their IDs, because another event may have reused a position since the scan.
    */
   private Map<String, Measured> load(Sql sql, List<Event> events, long maxBytes)
       throws SQLException {

@@ -42,7 +42,7 @@ final class Lease {
     this.durationMicros = duration.toMillis() * 1_000;
   }
 
-  /** Registers the session, without a bucket. */
+  /** Starts the lease by inserting the session's row. The session owns no buckets yet. This method first creates any missing rows of {@code <outbox>_bucket}. */
   int begin(Sql sql, String instance) throws SQLException {
     Set<Integer> missing =
         IntStream.range(0, StoreSession.BUCKETS)
@@ -93,12 +93,12 @@ final class Lease {
     return peers;
   }
 
-  /** An SQL condition that holds until the session expires. */
+  /** Returns an SQL condition that is true for as long as the session's row exists, and so the session still owns its buckets. */
   String isHeld() {
     return "EXISTS (SELECT 1 FROM %s WHERE session_id = '%s')".formatted(relays, id);
   }
 
-  /** Whether the session exists, and has this many buckets. */
+  /** Whether the session's row still exists, and the session owns exactly {@code count} buckets. */
   boolean owns(Sql sql, int count) throws SQLException {
     return sql.number(
             "SELECT (SELECT count(*) FROM %s WHERE session_id = ?) FROM %s WHERE session_id = ?"
@@ -109,8 +109,7 @@ final class Lease {
   }
 
   /**
-   * Joins the relays that share the buckets, and returns this session's share; empty if the session
-   * has expired.
+   * Adds this session to the relays that divide the buckets among themselves. Returns the number of those relays, and this session's index among them. Returns empty if the session has expired.
    */
   Optional<Share> share(Sql sql) throws SQLException {
     if (!isBalanced) {
@@ -128,7 +127,7 @@ final class Lease {
         : Optional.empty();
   }
 
-  /** Takes those of the buckets that have no owner, and returns all that the session has. */
+  /** Takes each wanted bucket that has no owner. Returns all buckets that the session owns, including those that it owned before. */
   Set<Integer> acquire(Sql sql, Set<Integer> wanted) throws SQLException {
     String expired = "expires_at <= " + sql.dialect().nowMicros();
     for (String other :

@@ -34,7 +34,7 @@ record ParkedRows(Table outbox, EventColumns columns, Lease lease) {
                 row.getString(7)));
   }
 
-  /** Inserts or updates an event's entry, and returns false if the lease has expired. */
+  /** Inserts or updates the row of a parked event. Returns false, and changes nothing, if the relay has lost the {@link Lease} through which it owns its buckets. */
   boolean save(Sql sql, Parked parked, String reason) throws SQLException {
     Table table = outbox.with("parked");
     List<?> values =

@@ -66,12 +66,11 @@ final class SqlStore implements OutboxStore {
   public StoreSession open() throws StoreException {
     boolean hasLanes = check();
     Optional<Finding> rejected = call(new Rehearsal(table)::run);
-    if (rejected
-        .isPresent()) { // The database has rejected a trial run of the relay's statements. Report
-      // that as a transient failure, which does not keep an application with an
-      // embedded relay from starting, because the application can still write
-      // events.
-      // Make the next attempt reconnect. If an operator corrects a global server setting, the
+    // Fail if the database has rejected a trial run of the relay's statements. The failure is
+    // reported as transient, because a transient failure does not keep an application with an
+    // embedded relay from starting. The application should start, because it can still write events.
+    if (rejected.isPresent()) {
+      // Close the idle connections, so that the next attempt reconnects. If an operator corrects a global server setting, the
       // change applies only to new connections.
       database.close();
       throw new StoreException(StoreException.Kind.TRANSIENT, rejected.get().message(), null);
@@ -100,8 +99,7 @@ final class SqlStore implements OutboxStore {
 
   /**
    * Checks the installation on a writable server. After a switchover, a pool can have many
-   * connections to the former primary. Each failed attempt discards one of those connections, so
-   * this method tries several times.
+   * connections to the former primary. Each attempt that finds a read-only server discards its connection, so this method tries several times to get a connection to the new primary.
    */
   private List<Finding> checkOnPrimary(Installation installation) throws StoreException {
     for (int attempt = 1; ; attempt++) {

@@ -15,34 +15,34 @@ import org.outboxconnect.contract.internal.postgresql.SessionSettings;
  */
 public final class PgOutput {
 
-  /** PostgreSQL counts its microseconds from the year 2000. */
+  /** The start of the year 2000, in microseconds since the Unix epoch. PostgreSQL counts its timestamps from that moment. */
   public static final long POSTGRES_EPOCH_MICROS = 946_684_800_000_000L;
 
   /** The settings of a replication connection, which determine how values are written as text. */
   public static final SessionSettings SESSION =
       SessionSettings.BASE.with("bytea_output", "hex").with("TimeZone", "UTC");
 
-  /** One message. */
+  /** A parsed pgoutput message. */
   public sealed interface Message {}
 
-  /** Starts a transaction, which its ID and commit time identify. */
+  /** Marks the start of a transaction. The ID and the commit time together identify the transaction. */
   public record Begin(long transactionId, long commitMicros) implements Message {}
 
-  /** Ends a transaction, whose commit record ends at this LSN. */
+  /** Marks the end of a transaction. {@code endLsn} is the LSN at which the transaction's commit record ends. */
   public record Commit(long endLsn) implements Message {}
 
   /**
-   * Describes a table before its first insert, and again after it has changed.
+   * Describes a table. The server sends this message before the first insert into the table, and again after the table's definition has changed.
    *
    * @param columnTypes the OID of each column's type, in the order of a row's values
    */
   public record Relation(int oid, String schema, String table, Map<String, Integer> columnTypes)
       implements Message {}
 
-  /** A new row. Its values are parsed only on demand, because most rows may be of other tables. */
+  /** A new row. Its values are parsed only on demand, because most rows may belong to tables that are not outboxes. */
   public record Insert(int relationOid, ByteBuffer row) implements Message {
 
-    /** The text of each column, or null. */
+    /** Returns the value of each column as text. An element is null if the column is SQL NULL. */
     public @Nullable String[] values() {
       ByteBuffer fields = row.duplicate();
       @Nullable String[] values = new String[fields.getShort()];
@@ -100,14 +100,14 @@ public final class PgOutput {
   }
 
   private static Begin begin(ByteBuffer fields) {
-    fields.getLong(); // where the commit record starts
+    fields.getLong(); // Skip the LSN at which the commit record starts.
     long micros = fields.getLong() + POSTGRES_EPOCH_MICROS;
     return new Begin(Integer.toUnsignedLong(fields.getInt()), micros);
   }
 
   private static Commit commit(ByteBuffer fields) {
-    fields.get(); // flags
-    fields.getLong(); // where the commit record starts
+    fields.get(); // Skip the flags.
+    fields.getLong(); // Skip the LSN at which the commit record starts.
     return new Commit(fields.getLong());
   }
 
@@ -115,19 +115,19 @@ public final class PgOutput {
     int oid = fields.getInt();
     String schema = name(fields);
     String table = name(fields);
-    fields.get(); // replica identity
+    fields.get(); // Skip the table's replica identity.
     Map<String, Integer> types = new LinkedHashMap<>();
     for (int left = fields.getShort(); left > 0; left--) {
-      fields.get(); // whether the column is part of the key
+      fields.get(); // Skip the flag that says whether the column is part of the key.
       types.put(name(fields), fields.getInt());
-      fields.getInt(); // type modifier
+      fields.getInt(); // Skip the column's type modifier.
     }
     return new Relation(oid, schema, table, types);
   }
 
   private static Insert insert(ByteBuffer fields) {
     int oid = fields.getInt();
-    fields.get(); // the byte 'N', which announces the new row
+    fields.get(); // Skip the byte 'N', which announces the new row.
     return new Insert(oid, fields);
   }
 
@@ -139,7 +139,7 @@ public final class PgOutput {
     return new Emitted(isTransactional, lsn, prefix, fields.limit(fields.position() + length));
   }
 
-  /** Reads a text that ends with a zero byte. */
+  /** Reads a string that ends with a zero byte. */
   private static String name(ByteBuffer fields) {
     int length = 0;
     while (fields.get(fields.position() + length) != 0) {

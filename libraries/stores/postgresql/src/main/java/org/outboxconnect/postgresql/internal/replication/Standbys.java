@@ -14,7 +14,7 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
  * standbys have the new row. If the slot advanced earlier, a promoted standby would have the event
  * neither in the slot nor in the table.
  *
- * @param installation the quoted schema of the outbox migrations
+ * @param installation the quoted name of the schema in which Outbox Connect is installed
  */
 public record Standbys(Connection primary, String installation, String slot) {
 
@@ -26,9 +26,7 @@ public record Standbys(Connection primary, String installation, String slot) {
    */
   public static String commitLevel(Connection primary) throws SQLException {
     String names = Queries.one(primary, "SHOW synchronous_standby_names", row -> row.getString(1));
-    // Commit only locally if synchronous_standby_names matches the connection that reads the slot.
-    // That reader then counts as a synchronous standby, so with "on" its commit would wait for its
-    // own confirmation.
+    // Return "local" if synchronous_standby_names matches the application_name of the CDC connector. PostgreSQL then treats the connector's replication connection as a synchronous standby. With "on", the connector's commit would wait for a confirmation that only the connector itself can send.
     return new SynchronousStandbys(names).matchesConnector() ? "local" : "on";
   }
 
@@ -38,8 +36,7 @@ public record Standbys(Connection primary, String installation, String slot) {
   }
 
   /**
-   * Returns the physical slot of a standby that has not received the WAL up to an LSN; empty if
-   * there is none.
+   * Looks for a standby that has not received the WAL up to {@code lsn}, and returns the name of that standby's physical slot. Returns empty if no standby is behind.
    */
   public Optional<String> behind(long lsn) throws SQLException {
     return Queries.one(
@@ -51,8 +48,7 @@ public record Standbys(Connection primary, String installation, String slot) {
   }
 
   /**
-   * Waits until the standbys have everything that is committed now. If the time runs out, it
-   * returns the physical slot of one that is still behind.
+   * Waits until the standbys have everything that is committed now. Returns empty if they catch up within {@code patience}. If they do not, it returns the name of the physical slot of a standby that is still behind.
    */
   public Optional<String> await(Duration patience) throws SQLException, InterruptedException {
     long lsn = flushedLsn(primary);
