@@ -32,16 +32,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks each outbox insert for what Debezium's EventRouter transform, the converters, the producer
- * or the broker would reject, before any of them sees the insert. An event that can't be sent fails
+ * Validates each outbox insert before Debezium's EventRouter transform, the converters, the producer or the broker can reject it. An event that can't be sent fails
  * the task, or goes to a quarantine topic. Put this SMT before {@code OutboxHeaders} and
  * EventRouter, without a predicate.
  *
- * <p>A record that is passed on is the same object, and no input is ever changed. Safe for use by
+ * <p>This SMT never changes a record. If it lets a record pass, it returns the same object. Safe for use by
  * many threads once configured. The first event of an aggregate type can block while the guard
- * waits for Kafka's list of topics, which it needs to detect colliding topic names.
+ * waits for Kafka's list of topics, which it needs to detect colliding topic names. Two names collide if they differ only in dots and underscores, because Kafka treats those characters as equal.
  *
- * @param <R> record type; change events come from source connectors
+ * @param <R> the type of the records. Debezium's change events are source records.
  */
 public final class OutboxGuard<R extends ConnectRecord<R>>
     implements Transformation<R>, Versioned, Monitorable {
@@ -155,7 +154,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   private final OutboxTables tables = new OutboxTables();
   private final GuardCounters counters = new GuardCounters();
 
-  // Set once by configure(), read-only from then on.
+  // configure() sets the next three fields once. They are only read from then on.
   private RowRules rules;
   private boolean parks;
   private Optional<Quarantine> quarantine = Optional.empty();
@@ -186,14 +185,11 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Returns the given record if nothing is wrong with it. If the event is invalid and the policy is
-   * to quarantine, returns a record for the quarantine topic instead. Returns null, which drops the
+   * Returns the given record if nothing is wrong with it. If the event is invalid and {@code on.violation} is {@code quarantine}, returns a record for the quarantine topic instead. Returns null, which drops the
    * record, for a probe, for a change of an outbox table that adds no row, and for a heartbeat
    * whose offset would skip events.
    *
-   * @throws DataException if the event breaks a rule and the policy is to fail, if the table lacks
-   *     a column, or if the record is a change of another table; the same record fails again until
-   *     settings or tables change
+   * @throws DataException if the event is invalid and {@code on.violation} is {@code fail}, if the table lacks a column, or if the record is a change of a table that is not an outbox. The same record fails again until the settings or the tables change.
    */
   @Override
   public @Nullable R apply(R record) {
@@ -221,9 +217,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   }
 
   /**
-   * Recognizes a heartbeat of Debezium's {@code PostgresConnector} that has started without an
-   * offset, and has read nothing from the slot so far. The offset of such a heartbeat has the end
-   * of the WAL instead of the slot's position. If Connect stored that offset, the next task would
+   * Recognizes a heartbeat that Debezium's {@code PostgresConnector} sends after it has started without a stored offset, and before it has read anything from the slot. The offset of such a heartbeat points to the end of the WAL instead of the slot's position. If Connect stored that offset, the next task would
    * start there, and skip the events in the slot. The guard therefore drops the heartbeat, because
    * Connect stores no offset for a record that an SMT drops.
    */
@@ -243,8 +237,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Whether the record comes from Debezium's {@code PostgresConnector}. This cannot be checked when
    * the configuration is validated, because Connect does not tell an SMT which connector it belongs
-   * to. The method therefore looks at the record's offset, which has the key {@code outbox_source}
-   * only if it comes from {@code OutboxCdcSource}.
+   * to. The method therefore looks at the record's offset. The offsets of {@code PostgresConnector} have the key {@code lsn_proc}. Those of {@code OutboxCdcSource} can have that key too, but only they have the key {@code outbox_source}.
    */
   private boolean isFromPostgresConnector(R record) {
     return record instanceof SourceRecord source
@@ -266,7 +259,7 @@ public final class OutboxGuard<R extends ConnectRecord<R>>
   /**
    * Quarantines a logical decoding message that has an outbox prefix, or fails the task. {@code
    * OutboxMessage} converts every valid message to a row before this SMT. If a valid message
-   * arrives here, the chain is misconfigured and the message is not at fault. Such a message
+   * arrives here, the connector's list of transforms is misconfigured and the message is not at fault. Such a message
    * therefore always fails the task, and is never quarantined.
    */
   private R rejectMessage(R record, LogicalMessage message) {

@@ -84,8 +84,7 @@ final class OutboxGuardConfig extends AbstractConfig {
   }
 
   /**
-   * Creates the rules that each row is checked against. Each call returns new rules, whose cache of
-   * topic names is empty.
+   * Creates the rules that each row is checked against. The rules cache topic names while they check rows. Each call returns a new instance, whose cache is empty.
    *
    * @throws ConfigException if a type in {@code aggregate.types} does not give a valid topic name
    */
@@ -97,7 +96,7 @@ final class OutboxGuardConfig extends AbstractConfig {
     return getString(POLICY_CONFIG).equals(PARK);
   }
 
-  /** The builder of quarantine records; empty unless the policy is {@code quarantine}. */
+  /** The builder of quarantine records; empty unless {@code on.violation} is {@code quarantine}. */
   Optional<Quarantine> quarantine() {
     return getString(POLICY_CONFIG).equals(QUARANTINE)
         ? Optional.of(new Quarantine(getString(QUARANTINE_CONFIG), RuleSettings.maxBytes(this)))

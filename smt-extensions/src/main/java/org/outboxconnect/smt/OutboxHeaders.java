@@ -32,14 +32,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the record of an outbox insert its headers: event id, event type and the members of the
- * headers column. Put this SMT before Debezium's EventRouter transform, which unwraps the row and
- * adds the header {@code id}. Any other record is returned unchanged, as the same object.
+ * Adds headers to the record of an outbox insert: the event ID, the event type, and the members of the JSON object in the row's column {@code headers}. Put this SMT before Debezium's EventRouter transform, which unwraps the row and
+ * adds the header {@code id}. A record that is not an outbox insert is returned unchanged, as the same object.
  *
- * <p>The input is never changed, and applying this SMT twice gives equal records. Safe for use by
+ * <p>The input is never changed, and applying this SMT twice has the same result as applying it once. Safe for use by
  * many threads once configured; does no I/O.
  *
- * @param <R> record type; change events come from source connectors
+ * @param <R> the type of the records. Debezium's change events are source records.
  */
 public final class OutboxHeaders<R extends ConnectRecord<R>>
     implements Transformation<R>, Versioned, Monitorable {
@@ -140,7 +139,7 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
       return record; // Heartbeats, tombstones, deletes and other tables' changes pass unchanged.
     }
     if (counters.probes.drops(row.get())) {
-      return null; // a probe gets here only if the chain has no OutboxGuard to drop it
+      return null; // Drops a probe. It gets here only if no OutboxGuard has dropped it earlier.
     }
     PayloadMarker.requireNoted(row.get(), record.headers());
     HeaderSet headers;
@@ -172,7 +171,8 @@ public final class OutboxHeaders<R extends ConnectRecord<R>>
   private R withHeaders(R record, CapturedRow row, HeaderSet headers) {
     String adoptedId = headers.adoptedId();
     if (row.text(Column.ID).equals(adoptedId) && record.headers().lastWithName("eventId") != null) {
-      return record; // This SMT has already run, and replaced the UUID with the adopted row's ID.
+      // This SMT has already processed the record, so there is nothing left to do. The event was forwarded to the outbox from an application's own table, and adoptedId is the ID that it had there. The earlier run of this SMT has replaced the row's UUID with that ID.
+      return record;
     }
     return record.newRecord(
         record.topic(),

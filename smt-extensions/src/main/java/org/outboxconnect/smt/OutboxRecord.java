@@ -52,9 +52,7 @@ public final class OutboxRecord<R extends ConnectRecord<R>>
   }
 
   /**
-   * Routes a record that has an envelope to its explicit topic. An {@link Envelope} is a JSON
-   * object in the payload column that holds the topic and the record's actual value. A record with
-   * a malformed envelope passes unchanged, and the converter rejects it.
+   * Routes a record to its explicit topic, if it has one. The payload column of such an event contains an {@link Envelope}, which is a JSON object with the topic and the record's actual value. A record with a malformed envelope passes unchanged, and {@code OutboxConverter} later rejects it.
    */
   @Override
   public R apply(R record) {

@@ -3,8 +3,7 @@ package org.outboxconnect.monitor.http;
 import java.util.Map;
 
 /**
- * Limits the resources that a client can use. The JDK's server reads these system properties once,
- * when its classes load, so they must be set before that. A property that the operator has already
+ * Limits the resources that a client of the monitor's HTTP server can use, by setting system properties. The JDK's HTTP server reads these properties once, when its classes load, so they must be set before that. A property that the operator has already
  * set keeps its value.
  */
 final class ServerLimits {
@@ -19,7 +18,8 @@ final class ServerLimits {
           "jdk.httpserver.maxConnections", "128",
           "sun.net.httpserver.maxReqHeaders", "100",
           "sun.net.httpserver.maxReqHeaderSize", "16384",
-          "sun.net.httpserver.drainAmount", "16384", // bytes of an unwanted body that are read
+          // The most bytes of an unused request body that the server reads and discards.
+          "sun.net.httpserver.drainAmount", "16384",
           "sun.net.httpserver.nodelay", "true");
 
   private ServerLimits() {}

@@ -15,7 +15,7 @@ record Fields(JsonGenerator json) {
 
   private static final double MILLIS = 1e3;
 
-  /** Writes the inner part of an object or array. */
+  /** Writes the content of an object or array, without the enclosing braces or brackets. */
   @FunctionalInterface
   interface Part {
 
@@ -77,7 +77,8 @@ record Fields(JsonGenerator json) {
     if (value == null || value.isInfinite() || value.isNaN()) {
       json.writeNullField(name);
     } else if (value == Math.rint(value) && Math.abs(value) < Long.MAX_VALUE) {
-      json.writeNumberField(name, value.longValue()); // A long is written without an exponent.
+      // Write a whole number as a long, because a large double would be written with an exponent.
+      json.writeNumberField(name, value.longValue());
     } else {
       json.writeNumberField(name, value);
     }
@@ -134,7 +135,7 @@ record Fields(JsonGenerator json) {
     return array(name, values, json::writeString);
   }
 
-  /** Writes why a reading has no value, or null if it has one. */
+  /** Writes the reason why one of the monitor's queries returned no value. A {@link Reading} is the result of such a query. The field is null if the query did return a value, or if {@code reading} is null. */
   Fields why(String name, @Nullable Reading<?> reading) throws IOException {
     Reading.Unknown<?> unknown = reading instanceof Reading.Unknown<?> none ? none : null;
     return object(

@@ -28,8 +28,7 @@ import org.outboxconnect.monitor.status.ServerStatus.Event;
 import org.outboxconnect.monitor.status.Words;
 
 /**
- * Holds the status of one server and updates it at each poll. A failed poll keeps the last
- * successful result and adds the failure. One thread polls; any thread may read the status.
+ * Holds the status of one server and updates it at each poll. After a failed poll, the status has both the failure and the result of the last successful poll. One thread polls; any thread may read the status.
  */
 final class ServerWatch {
 
@@ -63,7 +62,7 @@ final class ServerWatch {
     return status;
   }
 
-  /** Polls once. */
+  /** Polls the server once, and updates its status. */
   void look() {
     Instant begin = clock.instant();
     try {
@@ -107,15 +106,14 @@ final class ServerWatch {
     Reading<ServerSample> reading = poll.apply(processor.history());
     Duration took = Duration.ofNanos(System.nanoTime() - started);
     if (reading instanceof Reading.Known<ServerSample> known) {
-      // The connectors' offsets are read after the slots. If a slot is ahead of its connector's
-      // offset, the cause therefore cannot be that the offset was read too early.
+      // Read the connectors' offsets from Kafka Connect only after the slots have been read. The monitor warns of skipped events if a slot is ahead of its connector's offset. If the offset were read first, the slot could advance between the two reads and cause a false warning.
       ServerSample sample = known.found().withConnectors(connectors.read(known.found()));
       SampleProcessor.Result result = processor.process(sample, took);
       connectors.judged(result.look().slots());
       succeeded(begin, result.look(), events(result));
     } else if (reading instanceof Reading.Unknown<ServerSample> unknown) {
-      connectors
-          .ask(); // Still poll Kafka Connect, which may be reachable while the database is not.
+      // The poll of the database has failed. Poll Kafka Connect anyway, as it may be reachable.
+      connectors.ask();
       failed(begin, unknown);
     }
   }

@@ -3,7 +3,7 @@ package org.outboxconnect.monitor.run;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The monitor can't run with these settings on this machine. Nothing has been started; the message
+ * Thrown if the monitor cannot run with the given settings on this machine. Nothing has been started; the message
  * names the setting and says what to do.
  */
 public final class StartException extends RuntimeException {

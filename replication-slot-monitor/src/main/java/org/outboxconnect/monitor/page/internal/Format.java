@@ -13,7 +13,7 @@ import org.outboxconnect.monitor.status.Human;
 import org.outboxconnect.monitor.status.Words;
 import org.outboxconnect.monitor.verdict.Judgement.Evidence;
 
-/** Formats values for the templates. */
+/** Formats values for the HTML templates of the monitor's status page. */
 final class Format {
 
   static final DateTimeFormatter UTC =
@@ -48,8 +48,7 @@ final class Format {
   }
 
   /**
-   * Formats an enum constant as words. It replaces "consumer" with "connector", which is what that
-   * word means in a verdict.
+   * Formats an enum constant as lowercase words, and replaces "consumer" with "connector". In a verdict such as {@code NO_CONSUMER}, the consumer is the connector that reads the slot, and not a Kafka consumer.
    */
   static String words(Enum<?> constant) {
     return Words.label(constant).replace('_', ' ').replace("consumer", "connector");
@@ -71,8 +70,7 @@ final class Format {
    * unit, so that the result is, for example, {@code confirmed lag 1.2 GiB}.
    */
   static String evidence(Evidence evidence) {
-    // The name made_anew_seconds is part of the released JSON format and cannot change there, so
-    // only the page replaces it with a clearer name.
+    // The number named made_anew_seconds is the time since the slot was recreated. That name is part of the released JSON format and cannot change there, so only the status page replaces it with a clearer name.
     String name = evidence.name().replace("made_anew", "since_recreated").replace('_', ' ');
     if (name.endsWith(" bytes")) {
       return name.replaceFirst("bytes$", Human.bytes(evidence.value()));

@@ -43,8 +43,7 @@ final class Markdown extends AbstractVisitor {
   }
 
   /**
-   * Points a relative link to the page that the monitor serves. A link to a file that is not
-   * bundled becomes text, followed by the file's path.
+   * Rewrites a relative link to the URL at which the monitor serves the linked page. If the linked file is not bundled in the monitor's jar, the link becomes plain text, followed by the file's path.
    */
   @Override
   public void visit(Link link) {
@@ -62,8 +61,7 @@ final class Markdown extends AbstractVisitor {
   }
 
   /**
-   * Replaces an image with its text and path. Images are not bundled, and the content security
-   * policy would block them.
+   * Replaces an image with its alternative text and its path. Images are not bundled in the jar, and the page's Content-Security-Policy header would block them.
    */
   @Override
   public void visit(Image image) {

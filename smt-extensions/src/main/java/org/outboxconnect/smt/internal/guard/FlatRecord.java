@@ -24,8 +24,7 @@ import org.outboxconnect.smt.internal.plugin.RecordHeaders;
 
 /**
  * Builds a record for the quarantine topic that contains only strings and fits the producer's size
- * limit. A value that is too long is replaced by its length and SHA-256. Used on one thread for one
- * record.
+ * limit. A value that is too long is replaced by its length and SHA-256. An instance builds only one record, and is used by only one thread.
  */
 final class FlatRecord {
 
@@ -36,13 +35,13 @@ final class FlatRecord {
   private static final String GIVEN = "given";
   private static final int LONGEST_COLUMN = 16 * 1024;
 
-  /** The internal headers that the task adds for the SMTs, which are not copied. */
+  /** The internal headers with which the task of {@code OutboxCdcSource} passes information to the SMTs. These headers are not copied to the quarantine record. */
   private static final Set<String> NOTES =
       Set.of(PayloadFormat.MARKER, CloudEvents.SOURCE, SendTimes.EXPIRY_NOTE);
 
-  // The "pieces", by name: the values that may be left out if the record is too large.
+  // The pieces, by name. A piece is a value, such as a column of the event's row, that may be left out if the record is too large.
   private final Map<String, String> pieces = new LinkedHashMap<>();
-  // The original bytes of each piece whose content is not the UTF-8 of its text.
+  // The original bytes of each piece whose text only encodes those bytes, for example as Base64.
   private final Map<String, byte[]> originals = new HashMap<>();
   // The headers that this class adds and never leaves out, such as the length of an omitted piece.
   private final Headers kept = new ConnectHeaders();
@@ -50,7 +49,7 @@ final class FlatRecord {
   private PayloadFormat format = PayloadFormat.JSON;
   private boolean isIncomplete;
 
-  /** Starts with the existing headers, except those that only this plugin writes. */
+  /** Starts the quarantine record with the headers of the record that it replaces. It skips the headers that only this plugin writes, which are those in {@link #NOTES} and those with the prefix {@code outbox.}. */
   FlatRecord(Headers before) {
     for (Header header : before) {
       if (!header.key().startsWith(PREFIX) && !NOTES.contains(header.key())) {
@@ -77,8 +76,7 @@ final class FlatRecord {
   }
 
   /**
-   * Declares the format in which the payload column stores the value, such as Base64 for a binary
-   * payload, so that the converter decodes it. A value that does not have this format stays text.
+   * Declares the format in which the payload column stores the record's value, such as Base64 for a binary payload, so that {@code OutboxConverter} decodes the value. If the column's text is not valid in this format, the quarantine record carries that text without decoding.
    */
   void valueHasFormat(PayloadFormat stored) {
     String value = pieces.get(VALUE);

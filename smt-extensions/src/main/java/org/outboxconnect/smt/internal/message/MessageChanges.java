@@ -14,8 +14,7 @@ import org.outboxconnect.smt.internal.wal.MessageTable;
  * Converts a logical decoding message that holds an event into the change record that Debezium
  * would produce for an insert of the same event into the outbox table.
  *
- * <p>Schemas are created once per outbox, because later SMTs recognize a table by the identity of
- * its schema. Only the schemas of the last few outboxes are cached. The outbox name comes from the
+ * <p>The Connect schemas of the change record are created once per outbox and then reused, because later SMTs recognize a table by comparing schema objects with {@code ==}. Only the schemas of the last few outboxes are cached. The outbox name comes from the
  * message's prefix, and any database role can write messages with arbitrary prefixes, so an
  * unlimited cache could grow without bound. Thread-safe.
  */
@@ -28,15 +27,13 @@ public final class MessageChanges {
 
   private final Function<Schema, Struct> structs;
 
-  /** Creates a builder whose changes consist of plain structs. */
+  /** Creates an instance that builds change records from Connect's ordinary {@link Struct} objects. */
   public MessageChanges() {
     this(Struct::new);
   }
 
   /**
-   * Creates a builder that calls the given function to create the nested structs of a change
-   * record, which are the row and the source. Connect validates each of these structs when it is
-   * put into the change record.
+   * Creates an instance that calls the given function to create the nested structs of a change record, which are the fields {@code after} and {@code source}. Connect validates all fields of such a struct again when the struct is put into the change record. To save that work, the function can return a subclass of {@link Struct} that skips this validation.
    */
   public MessageChanges(Function<Schema, Struct> structs) {
     this.structs = structs;
@@ -46,8 +43,7 @@ public final class MessageChanges {
    * Returns the change record for the message: a new record with the same headers, offset and time.
    *
    * @param message what {@link LogicalMessage#forOutbox} found in the record
-   * @param event the result of {@link LogicalMessage#row}, which implies that the message names an
-   *     outbox
+   * @param event the event that {@link LogicalMessage#row} has read from the message. That method returns an event only if the message's prefix names an outbox, so this method can rely on that name.
    */
   public <R extends ConnectRecord<R>> R changeOf(
       R record, LogicalMessage message, MessageRow event) {
@@ -80,8 +76,9 @@ public final class MessageChanges {
             case "table" -> table.table();
             default -> source.get(field);
           };
-      if (value
-          != null) { // skip nulls: each put is costly, as it validates and builds an error text
+      // Skip null values to save time. Each call of Struct.put is costly, because it validates the
+      // value and builds an error text.
+      if (value != null) {
         copy.put(field, value);
       }
     }
@@ -109,7 +106,8 @@ public final class MessageChanges {
   }
 
   private ChangeSchemas learn(Schema message, String topicPrefix, MessageTable table) {
-    String topic = topicPrefix + "." + table.schema() + "." + table.table(); // as Debezium names it
+    // Build the topic name that Debezium would use for a change of this table.
+    String topic = topicPrefix + "." + table.schema() + "." + table.table();
     ChangeSchemas schemas = ChangeSchemas.of(message, topic);
     known.add(new Known(message, topicPrefix, table, schemas));
     return schemas;

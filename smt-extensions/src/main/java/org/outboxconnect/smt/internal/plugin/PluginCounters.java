@@ -8,11 +8,9 @@ import org.apache.kafka.common.metrics.PluginMetrics;
 
 /**
  * Counts what a plugin does, for the lifetime of the plugin. Connect shows the counters as metrics
- * of the group {@code plugins}, tagged with connector, task and alias, and removes them when it
- * closes the plugin. Outside a worker they still count, but are not exposed.
+ * of the group {@code plugins}, tagged with the connector, the task and the plugin's alias in the connector's configuration. Connect removes the metrics when it closes the plugin. If the plugin runs outside a Connect worker, the counters still count, but are not exposed.
  *
- * <p>Counters are declared while the plugin is constructed; adding to one is safe for use by many
- * threads.
+ * <p>Counters are declared while the plugin is constructed; afterwards, many threads may safely increment them.
  */
 public final class PluginCounters {
 
@@ -48,12 +46,9 @@ public final class PluginCounters {
   }
 
   /**
-   * Registers all counters; Connect calls a plugin's {@code withPluginMetrics} once.
+   * Registers all counters as metrics. A plugin calls this method from its {@code withPluginMetrics}, which Connect calls once.
    *
-   * <p>If a task cannot start because of a later plugin, Connect 4.1 to 4.4 does not close the
-   * earlier ones, and their metrics stay registered until the worker exits. To avoid the name
-   * conflict, later starts add a tag {@code start}, counting from 2, so that a corrected task runs
-   * and has metrics.
+   * <p>If a task cannot start because one of its plugins fails, Connect 4.1 to 4.4 does not close the plugins that it has already created. Their metrics stay registered until the worker exits, so the names are already taken when the task starts again. In that case, this method makes each name unique by adding the tag {@code start}, whose value counts from 2. The task can then run and have metrics once its configuration has been corrected.
    */
   public void showIn(PluginMetrics metrics) {
     counters.forEach(

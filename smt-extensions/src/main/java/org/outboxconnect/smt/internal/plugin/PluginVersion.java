@@ -22,7 +22,7 @@ public final class PluginVersion {
     return Holder.CURRENT;
   }
 
-  /** Reads the resource on the first call, so that loading a plugin class does no work. */
+  /** Delays reading the resource until the first call of {@code current()}, so that loading a plugin class does no work. */
   private static final class Holder {
     private static final String CURRENT = read(PluginVersion.class.getResourceAsStream(RESOURCE));
   }

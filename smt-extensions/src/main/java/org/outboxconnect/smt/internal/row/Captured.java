@@ -1,6 +1,6 @@
 package org.outboxconnect.smt.internal.row;
 
-/** Classifies a connector's record from the point of view of an outbox relay. */
+/** Classifies a record that a connector has captured from the WAL. The record is an insert into an outbox, another change of an outbox, or not a change of a table at all. */
 public sealed interface Captured {
 
   /**
@@ -16,7 +16,7 @@ public sealed interface Captured {
    *
    * @param operation Debezium's code for the change, such as {@code u} (update), {@code d} (delete)
    *     or {@code t} (truncate)
-   * @param table schema and name
+   * @param table the table's name, in the form {@code schema.table}
    */
   record NoInsert(String operation, String table) implements Captured {}
 

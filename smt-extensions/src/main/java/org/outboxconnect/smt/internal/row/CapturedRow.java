@@ -12,7 +12,7 @@ import org.outboxconnect.records.internal.row.OutboxRow;
 /** An outbox row whose insert was captured from the WAL. */
 public final class CapturedRow implements OutboxRow {
 
-  private static final int LONGEST_ID = 64; // a UUID has 36
+  private static final int LONGEST_ID = 64; // in characters; a UUID has 36 characters
 
   private final CapturedTable table;
   private final Struct change;
@@ -59,10 +59,7 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Reads a value without the column's DEFAULT, which Connect would substitute for an SQL NULL.
-   * Connect can read a value without its default only by the field's name, which costs a map
-   * lookup. The method therefore makes the faster read first, and reads by name only if the result
-   * is the schema's default object.
+   * Reads a column's value, and returns null for an SQL NULL even if the column has a DEFAULT. {@code Struct.get} would return the default in that case. {@code Struct.getWithoutDefault} returns null, but it takes the field's name, which costs a map lookup. This method therefore calls the faster {@code get} first, and calls {@code getWithoutDefault} only if the result is the object that the field's schema holds as its default.
    */
   private @Nullable Object value(Field field) {
     Object value = row.get(field);
@@ -71,7 +68,7 @@ public final class CapturedRow implements OutboxRow {
         : value;
   }
 
-  /** A copy of the change event whose row has another ID. */
+  /** Returns a copy of Debezium's change event in which the row's column {@code id} has the given value. */
   public Struct changeWithId(String id) {
     return copyOf(change).put("after", copyOf(row).put(Column.ID.toString(), id));
   }
@@ -107,8 +104,7 @@ public final class CapturedRow implements OutboxRow {
   }
 
   /**
-   * Returns the event's ID for messages: "unknown" if the column is missing, and "illegible" if the
-   * ID is long or unprintable.
+   * Returns the event's ID for use in error and log messages. The result is "unknown" if the column is missing, and "illegible" if the ID is long or unprintable.
    */
   @Override
   public String id() {

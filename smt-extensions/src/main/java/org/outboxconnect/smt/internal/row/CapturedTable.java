@@ -13,15 +13,14 @@ import org.outboxconnect.records.internal.row.Column;
 
 /**
  * Locates the parts of a row in the change events of one captured table, which need not be an
- * outbox. Debezium's classes are not visible from another plugin folder, so the schema of
- * Debezium's change events (the envelope) is recognized by its name and fields.
+ * outbox. This class recognizes the schema of a change event, which Debezium calls the envelope, by its name and fields. It cannot use Debezium's classes for that, because Connect hides them from a plugin that is installed in another folder.
  */
 final class CapturedTable {
 
   private static final String ENVELOPE_SUFFIX = ".Envelope";
 
   /**
-   * These two columns identify an outbox. If a table lacks one of the other outbox columns, for
+   * The two columns that identify an outbox. The other outbox columns are deliberately not required here. If a table lacks one of those other columns, for
    * example because of the publication's column list, its events must fail with an error that names
    * the column. If the table were treated as an unrelated table, its events would go to Debezium's
    * topic for the table, where no consumer expects them, while the task stays RUNNING.
@@ -75,12 +74,12 @@ final class CapturedTable {
     return outbox;
   }
 
-  /** Debezium's code of what happened to the row; "null" if there is none. */
+  /** Returns Debezium's code for the operation, such as {@code c} for an insert, or the string "null" if the change has no code. */
   String operationOf(Struct change) {
     return String.valueOf(change.get(operation));
   }
 
-  /** The row after the change, null if the change names none. */
+  /** Returns the row as it is after the change, or null if the change event has no such row, as for a delete. */
   @Nullable Struct rowOf(Struct change) {
     return change.get(after) instanceof Struct row ? row : null;
   }
@@ -99,7 +98,7 @@ final class CapturedTable {
     return value == null ? null : value.toString();
   }
 
-  /** Schema and name of the table, for messages. */
+  /** Returns the table's name in the form {@code schema.table}, for error and log messages. */
   String nameIn(Struct change) {
     return sourceOf(change, "schema") + "." + sourceOf(change, "table");
   }

@@ -3,12 +3,12 @@ package org.outboxconnect.smt.internal.row;
 import java.util.function.IntFunction;
 
 /**
- * A small cache for entries that are quicker to scan than to recompute. The newest entry comes
+ * A small cache that callers search by scanning all its entries, which is quicker than computing an entry again. The newest entry comes
  * first, and the oldest is evicted.
  *
  * <p>Thread-safe, but if two threads add at once, one entry may be lost.
  *
- * @param <E> an entry
+ * @param <E> the type of the entries
  */
 public final class LastFew<E> {
 
@@ -21,13 +21,13 @@ public final class LastFew<E> {
   private final IntFunction<E[]> array;
   private volatile E[] entries; // add() replaces the array, and never changes it
 
-  /** Creates an empty cache. The argument creates an array, as {@code Known[]::new} does. */
+  /** Creates an empty cache. The argument creates an array of entries with a given length, for example {@code Entry[]::new}. */
   public LastFew(IntFunction<E[]> array) {
     this.array = array;
     this.entries = array.apply(0);
   }
 
-  /** All entries; not to be changed. */
+  /** Returns all entries, newest first. The caller must not change the array. */
   public E[] entries() {
     return entries;
   }

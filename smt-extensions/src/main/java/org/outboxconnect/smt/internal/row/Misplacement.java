@@ -9,9 +9,7 @@ import org.apache.kafka.connect.data.Struct;
 import org.slf4j.Logger;
 
 /**
- * Warns once when events pass through an SMT that does not recognise them, either because
- * Debezium's EventRouter transform has already routed them, or because their table has other column
- * names than an outbox. Thread-safe.
+ * Logs one warning if events pass through the SMT {@code OutboxHeaders} without being recognized as events. That has two possible causes. Debezium's EventRouter transform may have run first, and already routed the events. Or their table may have other column names than our outbox. Thread-safe.
  */
 public final class Misplacement {
 
@@ -26,7 +24,7 @@ public final class Misplacement {
     this.log = log;
   }
 
-  /** Checks a record that is not an outbox insert for the header that EventRouter adds. */
+  /** Warns if the record has the header {@code id}, which shows that EventRouter has already routed it. Call this method for a record that was not recognized as an outbox insert. */
   public void warnIfRouted(ConnectRecord<?> record) {
     if (!warned.get() && record.headers().lastWithName("id") != null && !warned.getAndSet(true)) {
       log.warn(
@@ -35,7 +33,7 @@ public final class Misplacement {
     }
   }
 
-  /** Checks a record that is not an outbox insert for the columns of another kind of outbox. */
+  /** Warns if the record's row looks like that of an outbox with other column names, such as {@code aggregateid}. Call this method for a record that was not recognized as an outbox insert. */
   public void warnIfOtherOutbox(ConnectRecord<?> record) {
     if (warned.get() || !(record.value() instanceof Struct change)) {
       return;

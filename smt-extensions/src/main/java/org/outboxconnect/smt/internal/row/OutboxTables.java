@@ -8,9 +8,7 @@ import org.apache.kafka.connect.errors.DataException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes outbox inserts among a connector's records. The analysis of the last few record
- * schemas is cached. The cache compares schemas by identity, because comparing their content would
- * cost more than the cache saves. That works because a connector uses one schema object per table
+ * Recognizes outbox inserts among a connector's records. It inspects a record's Connect schema to find the table's columns, and caches the result for the last few schemas. The cache compares schemas by identity, because comparing their content would cost more than the cache saves. Comparing by identity works because a connector uses one schema object per table
  * until the table changes.
  *
  * <p>Thread-safe: if two threads meet a new schema at once, both inspect it, and one result is
@@ -37,10 +35,10 @@ public final class OutboxTables {
   }
 
   /**
-   * Classifies the record.
+   * Classifies the record as an insert into an outbox, as another change of an outbox, or as not a change of a table.
    *
    * @throws DataException for a captured change of a table that is not an outbox; the message names
-   *     that table. Such a record would otherwise go to Debezium's topic for that table while the
+   *     that table. Without this exception, such a record would go to Debezium's topic for that table while the
    *     task stays RUNNING, or be dropped silently
    */
   public Captured capturedBy(ConnectRecord<?> record) {
@@ -57,9 +55,9 @@ public final class OutboxTables {
       return new Captured.Insert(row);
     }
     String operation = table.operationOf(change);
-    if (!table.isOutbox()
-        || isInsert(
-            operation)) { // An insert gets here only if it has no row, which Debezium never sends.
+    // Reject a change of a table that is not an outbox. Also reject an outbox insert that has no
+    // row, although Debezium never sends such a record. Inserts with a row were returned above.
+    if (!table.isOutbox() || isInsert(operation)) {
       throw table.foreign(change);
     }
     return new Captured.NoInsert(operation, table.nameIn(change));
@@ -72,10 +70,7 @@ public final class OutboxTables {
   }
 
   /**
-   * Whether the operation adds a row. A snapshot read ({@code r}) counts as an insert: the snapshot
-   * was requested, and EventRouter routes it like an insert. If ignored, it would end up on
-   * Debezium's topic for the table, where no event consumer sees it. Consumers detect duplicates by
-   * their ID.
+   * Whether the operation adds a row. A row that Debezium has read during a snapshot of the table (operation {@code r}) counts as an insert. The user has asked for that snapshot, and Debezium's EventRouter transform routes such a row like an insert. If the row did not count as an insert, it would end up on Debezium's topic for the table, where no event consumer sees it. If a snapshot sends an event again, consumers detect the duplicate by its ID.
    */
   private static boolean isInsert(String operation) {
     return operation.equals("c") || operation.equals("r");

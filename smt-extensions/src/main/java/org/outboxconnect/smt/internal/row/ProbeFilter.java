@@ -7,8 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes the rows that {@code outbox_cdc_probe} inserts. OutboxCdcSource drops them itself, but
- * some can still be in the slot when {@code PostgresConnector} takes over. Thread-safe.
+ * Recognizes probes, so that an SMT can drop them. A probe is a test row that {@code OutboxCdcSource} inserts with the SQL function {@code outbox_cdc_probe}. That connector drops its probes itself, but some can still be in the slot when it is replaced by Debezium's {@code PostgresConnector}. Thread-safe.
  */
 public final class ProbeFilter {
 
@@ -22,7 +21,7 @@ public final class ProbeFilter {
         counters.counter("probes-dropped-total", "Probes of OutboxCdcSource that were dropped");
   }
 
-  /** Whether the row is a probe, which is then counted and logged. */
+  /** Returns true if the row is a probe, which the caller must drop. Each probe is counted and logged. */
   public boolean drops(CapturedRow row) {
     if (!isProbe(row)) {
       return false;

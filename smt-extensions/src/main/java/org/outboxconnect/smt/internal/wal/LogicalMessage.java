@@ -53,21 +53,23 @@ public final class LogicalMessage {
   }
 
   /**
-   * The event, or empty if the message is not in the form that {@code outbox_emit} writes. A
+   * Returns the event that the message contains, or empty if the message is not in the form that the SQL function {@code outbox_emit} writes. A
    * non-transactional message is not an event either, because it is sent even if its transaction
    * rolls back. Such a message is recognized by the fact that Debezium gives it no transaction ID.
    *
    * @throws DataException see {@link #content()}
    */
   public Optional<MessageRow> row() {
-    Optional<String> text = text(); // read first, so a wrong binary.handling.mode always throws
+    // Read the content before the checks below, so that a wrong binary.handling.mode on the
+    // connector causes an exception for every message, even one that is not an event.
+    Optional<String> text = text();
     if (table().isEmpty() || fieldOf(source, "txId") == null) {
       return Optional.empty();
     }
     return text.flatMap(MessageRow::read);
   }
 
-  /** The outbox that the message names; empty if the name is not valid. */
+  /** Returns the outbox table that the message's prefix names; empty if the name is not valid. */
   public Optional<MessageTable> table() {
     if (table == null) {
       table = MessageTable.of(prefix).orElse(null);
@@ -81,8 +83,7 @@ public final class LogicalMessage {
   }
 
   /**
-   * Debezium's {@code source} of the message: connector, database, transaction and LSN, but no
-   * table.
+   * Returns the field {@code source} of Debezium's record. It names the connector, the database, the transaction and the LSN, but no table.
    */
   public Struct source() {
     return source;
@@ -106,8 +107,7 @@ public final class LogicalMessage {
    * Returns a copy of the content as it was written. The content can be any bytes, and can be
    * empty.
    *
-   * @throws DataException if Debezium delivers it as text, which is caused by the connector's
-   *     settings and not by the message
+   * @throws DataException if Debezium delivers the content as text instead of bytes. The cause is the connector's setting {@code binary.handling.mode}, and not the message.
    */
   public byte[] content() {
     ByteBuffer buffer = buffer();

@@ -6,8 +6,7 @@ import org.outboxconnect.records.internal.header.JsonCursor;
 import org.outboxconnect.records.internal.header.JsonSyntaxException;
 
 /**
- * The columns of one event as {@code outbox_emit} writes them into a logical decoding message: one
- * JSON object with these six members in this order, and no whitespace between them. The last two
+ * The columns of one event that the SQL function {@code outbox_emit} has written into a logical decoding message. The message's content is one JSON object with six members, in the order of this record's components, and with no whitespace between them. The last two
  * members, headers and payload, are in the text format of jsonb. Headers and payload are copied
  * verbatim, never reformatted.
  *

@@ -2,7 +2,7 @@ package org.outboxconnect.smt.internal.wal;
 
 import org.outboxconnect.contract.internal.TerminalText;
 
-/** Makes untrusted text safe for a message or log line: bounded, and on one line. */
+/** Makes untrusted text safe for an error message or a log line. The result has a limited length and no line breaks. */
 final class PrintableText {
 
   private static final int MAX_LENGTH = 128;
@@ -10,7 +10,7 @@ final class PrintableText {
   private PrintableText() {}
 
   /**
-   * Escapes unprintable characters. Text that is too long is truncated, and its length is added.
+   * Escapes unprintable characters. Text that is too long is truncated, and its original length is appended to the result.
    */
   static String of(String text) {
     StringBuilder printable = new StringBuilder();
@@ -32,8 +32,9 @@ final class PrintableText {
 
   /** Whether every character of the text is printable. */
   static boolean isPrintable(String text) {
-    for (int at = 0;
-        at < text.length(); ) { // a loop is cheaper than a stream, and this runs for every message
+    // This method runs for every logical decoding message, so it uses a loop, which is cheaper
+    // than a stream.
+    for (int at = 0; at < text.length(); ) {
       int codePoint = text.codePointAt(at);
       if (!TerminalText.prints(codePoint)) {
         return false;
