@@ -35,8 +35,7 @@ final class Diagnosis {
 
   /**
    * Tells whether the publication was changed or recreated since its state was recorded in the
-   * registry. OutboxCdcSource makes the same comparison when it starts, and would then record a
-   * possible gap.
+   * registry. The connector {@code OutboxCdcSource} makes the same comparison when it starts, and records a possible gap if the publication has changed.
    */
   private static final String PUBLICATION_CHANGED =
       """
@@ -59,21 +58,20 @@ final class Diagnosis {
   /** Faults of slots and publications. */
   final List<String> faults = new ArrayList<>();
 
-  /** Why a connector's offsets are wrong, by connector. */
+  /** Maps the name of each connector whose stored offsets are wrong to the reason why they are wrong. */
   final Map<String, String> wrongOffsets = new LinkedHashMap<>();
 
-  /** Reasons for a possible gap that the database does not record by itself, by slot. */
+  /** Maps a slot's name to the reason why the slot may have lost events. The database does not record these possible gaps by itself, so {@link Procedure} records them. */
   final Map<String, String> gaps = new LinkedHashMap<>();
 
-  /** Whether the publication is no longer the one that OutboxCdcSource has last checked. */
+  /** Whether the publication has been changed or recreated since {@code OutboxCdcSource} last checked it. */
   final boolean hasChangedPublication;
 
-  /** Unpublished rows that no connector will send by itself. */
+  /** The number of unpublished rows that no connector will send unless they are resent. These are the missed rows, which the slot may never have seen. Fallback rows count too if the relay may be Debezium's {@code PostgresConnector}, which does not publish them. */
   final long strandedRows;
 
   /**
-   * A sentence for each standby that the outbox's slots wait for. Only an operator can repair those
-   * standbys.
+   * Describes, in one sentence each, the standby servers that hold back the outbox's slots or commits. The recovery only reports those standbys, because only an operator can repair them.
    */
   final List<String> standbys;
 
@@ -120,9 +118,7 @@ final class Diagnosis {
   }
 
   /**
-   * Counts the unpublished rows that may have to be resent after a repair. A repair can invalidate
-   * the state in {@code outbox_marks}, which records which rows the slot has seen. Every
-   * unpublished row that is not held then counts as missed.
+   * Counts the unpublished rows that may have to be resent after a repair. The table {@code outbox_marks} records which rows the slot has seen, but a repair of the slot or the publication can invalidate that record. Any unpublished row may then have been missed. The count omits the events in {@code outbox_held}, which the relay sends from that table. It also omits fallback rows, unless the relay may be Debezium's {@code PostgresConnector}.
    */
   long unpublishedRows() throws SQLException {
     return database.number(
@@ -165,10 +161,7 @@ final class Diagnosis {
 
   /**
    * Adds a reason to {@link #gaps} if the server was promoted, restored or upgraded, or if the
-   * publication was dropped. The gaps in that map are taken to start after the last heartbeat that
-   * Kafka has acknowledged. A publication that was only changed is not added, because heartbeats
-   * can still pass through it, so its gap can start earlier. {@link #hasChangedPublication} covers
-   * that case.
+   * publication was dropped. The recovery assumes that each gap in that map starts after the last heartbeat that Kafka has acknowledged. That assumption does not hold for a publication that was changed but still exists. Such a publication can deliver heartbeats while it omits events, so its gap can start earlier. That case is therefore reported through {@link #hasChangedPublication} instead of the map.
    */
   private void checkHistory() throws SQLException {
     for (String slot : database.query(SERVER_CHANGED, row -> row.getString(1), outbox.table())) {
@@ -187,8 +180,7 @@ final class Diagnosis {
   }
 
   /**
-   * Adds a fault and a possible gap to the diagnosis if no connector can use the publication's
-   * name. The slot may have passed events while the connector asked for another publication.
+   * Adds a fault and a possible gap to the diagnosis if no connector can use the publication's name, for example because it has capitals. Debezium sends the name without quotes, so PostgreSQL reads it as the name of a different publication. The slot may therefore have advanced past events without delivering them.
    */
   private void checkPublicationName() {
     String name = outbox.publication();
@@ -225,9 +217,7 @@ final class Diagnosis {
     if (offset.isBeyondWal) {
       noteOffset(connector, "its offset %s is beyond the end of the WAL".formatted(offset.lsn));
     } else if (offset.isBehindSlot && faults.isEmpty() && traces.contains("no longer available")) {
-      // A slot can be ahead of the connector's stored offset in normal operation, while the
-      // connector drops records instead of sending them. The offset therefore counts as wrong only
-      // if the connector has failed for that reason.
+      // An offset that is behind the slot counts as wrong only if the connector has failed because of it, with the error "no longer available". The positions alone prove nothing. In normal operation, the slot also moves ahead of the stored offset while the connector drops records instead of sending them.
       noteOffset(connector, "its slot has moved past its offset " + offset.lsn);
     }
   }
@@ -239,7 +229,7 @@ final class Diagnosis {
         "connector \"%s\" may have skipped events: %s".formatted(connector.name(), problem));
   }
 
-  /** The findings, as sentences. */
+  /** Returns a sentence for each fault and each wrong offset, and one for the rows that have to be resent. */
   List<String> findings() {
     List<String> findings = new ArrayList<>();
     faults.forEach(fault -> findings.add("%s: %s.".formatted(outbox.table(), fault)));

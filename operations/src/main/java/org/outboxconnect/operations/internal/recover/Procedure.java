@@ -16,16 +16,14 @@ import org.outboxconnect.operations.internal.server.PostgresDatabase;
 import org.outboxconnect.operations.internal.server.Sql;
 
 /**
- * Plans the recovery. The plan first stops the connectors and deletes their offsets, then repairs
- * the slots, and only then resumes the connectors. An interrupted run therefore leaves a stopped
- * connector, which the next run recognises.
+ * Plans the steps of {@code outboxctl recover}. The plan first stops the connectors and deletes their offsets, then repairs
+ * the slots, and only then resumes the connectors. If the command is interrupted, the connectors therefore stay stopped. The next run finds the stopped connectors, and includes them in its own plan.
  */
 final class Procedure {
 
   /**
    * Finds the outbox's publications that do not publish inserts, or that also publish other
-   * operations. The recovery resets them to inserts only. The query skips a publication that also
-   * has tables other than ours, because resetting it could break the subscribers of those tables.
+   * operations. The recovery changes those publications to publish only inserts. The query skips a publication that also has tables other than outboxes and the heartbeat table, because the change could break the subscribers of those tables.
    */
   private static final String WRONG_OPERATIONS =
       """
@@ -39,9 +37,7 @@ final class Procedure {
       """;
 
   /**
-   * Records a change of the publication as a possible gap. It also clears {@code
-   * publication_entry}, the recorded state with which the connector compares the publication, so
-   * that the connector does not report the same change again after the repair.
+   * Records a change of the publication as a possible gap. The statement also clears the column {@code publication_entry}, which holds the last known state of the publication. The connector detects changes by comparing the publication with that column. Clearing the column keeps the connector from reporting the same change again after the repair.
    */
   private static final String RECORD_CHANGE =
       """
@@ -137,8 +133,7 @@ final class Procedure {
   }
 
   /**
-   * Records a possible gap for a slot. From schema V21 on, the gap of a lost slot omits the period
-   * that safety copies cover.
+   * Records a possible gap for a slot. If the slot is lost, the recorded gap omits the period in which events have safety copies, because those events can be restored. That needs the function {@code outbox_record_gap}, which exists from schema version V21 on. In all other cases, {@code outbox_note_gap} records the whole gap.
    */
   private void recordGap(String slot, String reason) throws SQLException {
     boolean mayHaveCopies = database.holds(IS_LOST_WITH_COPIES, slot);
@@ -191,9 +186,7 @@ final class Procedure {
 
   /**
    * Plans to repair the existing publications and slots, and then to create the missing ones. The
-   * repairs of all outboxes come first, because several outboxes can share a publication. If it
-   * were recreated for one outbox, the repair of the next outbox could not see that it had been
-   * missing.
+   * repairs of all outboxes come first, because several outboxes can share a publication. If a missing publication were created right after the repair of one outbox, the repair of the next outbox could not see that the publication had been missing.
    */
   private void planRepairs(List<Diagnosis> diagnoses) throws SQLException {
     Set<String> checked = new HashSet<>();
@@ -230,9 +223,7 @@ final class Procedure {
     try {
       Sql.run(context, Sql.files(table, files));
     } finally {
-      // Check again that the connectors are stopped. If one has restarted, the script may have
-      // failed because the slot is in use again, and this check then reports the restart as the
-      // cause.
+      // Check again that the connectors are stopped. If a connector has restarted, the SQL files may have failed because the slot is in use again. This check then throws, so that the user sees the restart as the cause instead of the SQL error.
       toReset.forEach(control::requireStopped);
     }
   }

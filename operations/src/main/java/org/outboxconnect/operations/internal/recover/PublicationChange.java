@@ -18,19 +18,14 @@ import org.outboxconnect.operations.internal.server.Sql;
 import org.outboxconnect.schema.internal.OutboxProblem;
 
 /**
- * Replaces a publication whose name no connector can use, such as a name with capitals. Renaming it
- * would lose the events in the slot, because each change is decoded with the names that applied
- * when it was written. The slot is therefore retired first: its undelivered events are copied into
- * the outbox table, and the slot is dropped.
+ * Replaces a publication whose name no connector can use, such as a name with capitals. Simply renaming the publication would lose the events in the slot, because PostgreSQL decodes each change with the publication names that applied when the change was written. This class therefore first copies the slot's undelivered events into the outbox table and drops the slot. It then creates a publication with the new name.
  */
 final class PublicationChange {
 
   private static final String KEY = "publication.name";
 
   /**
-   * Finds those of the given publications that do not belong to an outbox. A publication counts as
-   * an outbox's if it contains a table {@code outbox_heartbeat} of any schema, because
-   * installations in several schemas can share a publication.
+   * Finds those of the given publications that do not belong to an outbox. A publication belongs to an outbox if it contains a table named {@code outbox_heartbeat}, and is not defined {@code FOR ALL TABLES}. The heartbeat table can be in any schema, because installations in several schemas can share a publication.
    */
   private static final String FOREIGN =
       """
@@ -73,8 +68,7 @@ final class PublicationChange {
   }
 
   /**
-   * Rejects {@code --publication} when no name needs replacing. A name that an outbox already has
-   * is accepted, so that an interrupted run can be repeated.
+   * Rejects the option {@code --publication} of {@code outboxctl recover}. This method is called when all publication names are usable, so that there is nothing to replace. It still accepts the option if an outbox already has the given name, so that the user can repeat an interrupted command.
    */
   private void requireUnchanged(List<Diagnosis> diagnoses) {
     if (newName != null
@@ -121,7 +115,7 @@ final class PublicationChange {
     return !name.contains("${") && !Outbox.isUsablePublication(name);
   }
 
-  /** Plans the database steps. The slots have to be created again afterwards. */
+  /** Plans to save the undelivered events of the slots, to drop the slots, and to create the new publication. The caller must then plan to recreate the slots. */
   void planOutboxes(Plan plan) {
     if (moved.isEmpty()) {
       return;
@@ -138,8 +132,7 @@ final class PublicationChange {
   }
 
   /**
-   * Registers and creates the new publication. It uses one transaction, so that no outbox of the
-   * slot is left with the previous name.
+   * Registers and creates the new publication. All outboxes that share the slot are updated in one transaction, so that a failure cannot leave some of them with the previous publication name.
    */
   private void register() throws SQLException {
     List<String> statements = new ArrayList<>(List.of("BEGIN"));
@@ -154,8 +147,7 @@ final class PublicationChange {
   }
 
   /**
-   * Plans to set the new publication name in the stopped connectors. Connect validates that setting
-   * against the new slot.
+   * Plans to set the new publication name in the stopped connectors. These steps must follow the creation of the new slot, because Connect validates the changed settings against that slot.
    */
   void planConnectors(Plan plan, List<Diagnosis> diagnoses) {
     Map<String, Map<String, String>> configs = new LinkedHashMap<>();

@@ -69,8 +69,7 @@ public final class RelayCommand extends Subcommand {
   }
 
   /**
-   * Turns logging on, which is off for the other commands. Options given with -D still take
-   * precedence.
+   * Turns on the log output, which the other commands leave off. Logger settings that the user has given as system properties, with {@code -D}, take precedence over the defaults in this method.
    */
   private static void enableLog() {
     Map.of(

@@ -21,12 +21,11 @@ import picocli.CommandLine.Option;
 /** The options that describe a connector, for {@code config render} and {@code install}. */
 public final class ConnectorOptions {
 
-  /** The key of the password. */
+  /** The name of the connector setting that holds the database password. */
   public static final String PASSWORD = "database.password";
 
   /**
-   * The key of the URL of a database other than PostgreSQL. It replaces the keys for the host, the
-   * port and the database name.
+   * The name of the connector setting that holds the URL of a database other than PostgreSQL. For such a database, this setting replaces the settings for the host, the port and the database name.
    */
   static final String URL = "database.url";
 
@@ -38,9 +37,7 @@ public final class ConnectorOptions {
   public static final String AGGREGATE_TYPE = "${aggregate_type}";
 
   /**
-   * The option to use for each key that {@code --set} may not change. These keys need their own
-   * options, because the command has to keep other settings, or objects in the database, consistent
-   * with them.
+   * Maps each connector setting that {@code --set} may not change to the option that the user must give instead. These settings have their own options, because the command has to keep other settings, or objects in the database, consistent with them.
    */
   private static final Map<String, String> OPTION_OF_KEY =
       Map.of(
@@ -54,7 +51,7 @@ public final class ConnectorOptions {
           "database.dbname", "--db-name",
           "database.user", "--db-user");
 
-  /** The relay, if given. */
+  /** The kind of relay; null if {@code --relay} is not given. */
   @Option(
       names = "--relay",
       paramLabel = "KIND",
@@ -186,8 +183,8 @@ public final class ConnectorOptions {
       throw CommandException.usage("--db-port is " + port, "use 1 to 65535");
     }
     checkTopicPattern();
-    var unused =
-        explicitTopics.topics(); // This call throws if the value of --explicit-topics is invalid.
+    // Parse --explicit-topics only to validate it. The call throws if the value is invalid.
+    var unused = explicitTopics.topics();
     for (String key : settings.keySet()) {
       if (OPTION_OF_KEY.containsKey(key)) {
         throw CommandException.usage("--set cannot change " + key, "use " + OPTION_OF_KEY.get(key));
@@ -196,8 +193,7 @@ public final class ConnectorOptions {
   }
 
   private void checkTopicPattern() {
-    // This check also catches a pattern that the user has put in double quotes. The shell then
-    // expands "shop.${aggregate_type}" to "shop.".
+    // Check that the pattern yields a valid topic name. This also catches a pattern that the user has put in double quotes instead of single quotes. The shell then treats the placeholder as an unset variable, and expands "shop.${aggregate_type}" to "shop.".
     if (topicPattern != null
         && !topicPattern.replace(AGGREGATE_TYPE, "a").matches("\\w([\\w.-]{0,247}[A-Za-z0-9])?")) {
       throw CommandException.usage(
@@ -222,9 +218,7 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Takes an outbox that has no slot yet, and returns a copy with the slot name, publication name
-   * and number of shards that the options give. For each value that the options do not give, the
-   * copy keeps the value of {@code defaults}.
+   * Returns a copy of {@code defaults} with the slot name, publication name and number of shards that the options give. The argument is an outbox that has no slot yet. The copy keeps each value that the options do not give.
    */
   public Outbox names(Outbox defaults) {
     boolean named = name != null && relay != Relay.POLLING;
@@ -248,21 +242,19 @@ public final class ConnectorOptions {
     return settings.containsKey(key);
   }
 
-  /** Whether {@code --set} names an authentication plugin, or removes the password. */
+  /** Whether the connector needs no database password. That is the case if {@code --set} configures an authentication plugin for the JDBC driver, or removes the password by giving it an empty value. */
   public boolean needsNoPassword() {
     return hasAuthenticationPlugin(settings) || "".equals(settings.get(PASSWORD));
   }
 
-  /** Whether a connector with these settings gets its passwords from a plugin. */
+  /** Whether a connector with these settings gets its database password from an authentication plugin of the JDBC driver. */
   public static boolean hasAuthenticationPlugin(Map<String, String> config) {
     return !config.getOrDefault("driver.authenticationPluginClassName", "").isEmpty();
   }
 
   /** Applies {@code --set} and {@code --explicit-topics}. */
   public void applySettings(Map<String, String> config) {
-    // An empty value removes its key. The exception is an existing explicit.topics key, which is
-    // set to the empty value instead. A connector clears its list of explicit topics only if the
-    // key is empty, and not if the key is missing.
+    // If --set gives an empty value, remove the setting. The exception is an existing setting explicit.topics, which lists the topics that writers may name for an event. That setting is kept with an empty value, because a connector clears its list only if the setting is empty, and not if the setting is missing.
     settings.forEach(
         (key, value) ->
             config.compute(
@@ -275,8 +267,7 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Sets {@code on.violation} to {@code fail} if a new connector should park events but cannot. It
-   * replaces only the policy from the preset, not one from {@code --set}.
+   * Makes a new connector fail on an invalid event if its other settings prevent it from parking events. The method does so by changing the setting {@code on.violation} from {@code park} to {@code fail}. It changes only a value that comes from the preset, and keeps a value that the user has given with {@code --set}.
    */
   public void failWhereParkingCannotWork(Map<String, String> config) {
     ConnectorModel connector = new ConnectorModel(config);
@@ -286,7 +277,7 @@ public final class ConnectorOptions {
     }
   }
 
-  /** The database keys that the options give. */
+  /** Returns the connector's {@code database.*} settings for which the user has given an option, such as {@code --db-host}. */
   public Map<String, String> databaseSettings() {
     Map<String, String> given = new LinkedHashMap<>();
     given.compute("database.hostname", (key, old) -> host);
@@ -298,9 +289,9 @@ public final class ConnectorOptions {
   }
 
   /**
-   * Renders one connector for each shard, or a single one for polling.
+   * Builds the connector configurations. CDC needs one connector for each shard, and polling needs a single connector.
    *
-   * @param defaults values that replace the preset's, unless an option sets them
+   * @param defaults connector settings that override those of the preset. Command-line options in turn override these settings.
    */
   public List<Rendered> render(
       Relay kind, String connector, Outbox names, Map<String, String> defaults) {
@@ -350,7 +341,7 @@ public final class ConnectorOptions {
         "heartbeat.action.query", (key, query) -> query.replace("'outbox'", "'" + shardSlot + "'"));
   }
 
-  /** The keys that {@code --topic-pattern} sets in a new connector. */
+  /** Returns the settings that apply {@code --topic-pattern} to a new connector. The result is empty if the option is not given. */
   public Map<String, String> topicSettings(Relay kind) {
     Map<String, String> given = new LinkedHashMap<>();
     if (topicPattern == null) {

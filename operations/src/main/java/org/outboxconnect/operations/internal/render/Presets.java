@@ -13,7 +13,7 @@ import java.util.Map;
 import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
-/** Reads the packaged files of {@code connector-configs/}. */
+/** Reads the presets, which are the connector configurations of {@code connector-configs/}. They are packaged as resources in this module's jar. */
 public final class Presets {
 
   private static final List<String> POLLING = List.of("no-overrides");
@@ -58,11 +58,9 @@ public final class Presets {
     apply(read("outbox-" + base + ".json").path("config"), config);
     JsonNode differences = read("variants.json");
     variants.forEach(name -> apply(differences.path("outbox-cdc-" + name + ".json"), config));
-    if (relay
-        == Relay
-            .POLLING) { // The variant no-overrides is written for CDC, and also configures the SMT
-      // OutboxGuard. Remove those keys, because the polling connector has no such
-      // SMT.
+    if (relay == Relay.POLLING) {
+      // Remove the settings of the SMT OutboxGuard, which the polling connector does not have. The
+      // variant no-overrides adds those settings, because it is written for CDC.
       config.keySet().removeIf(key -> key.startsWith("transforms.guard."));
     }
     return config;

@@ -90,10 +90,9 @@ public final class RenderCommand extends Subcommand {
   }
 
   private ExitCode print(Context context, Relay relay, Map<String, String> defaults) {
-    if (format == Format.STRIMZI
-        && !options
-            .needsNoPassword()) { // The preset refers to a password file below /etc. Change that
-      // path, because Strimzi mounts secrets only below /mnt.
+    if (format == Format.STRIMZI && !options.needsNoPassword()) {
+      // The preset refers to a password file below /etc. Change that path, because Strimzi mounts
+      // secrets only below /mnt.
       String reference =
           requireNonNull(Presets.of(relay, List.of()).get(ConnectorOptions.PASSWORD));
       defaults.put(ConnectorOptions.PASSWORD, reference.replace(":/etc/", ":/mnt/"));

@@ -86,10 +86,10 @@ public final class ReplayCommand extends Subcommand {
   @Mixin private OutboxOption outboxOption = new OutboxOption();
   @Mixin private ChangeOptions change = new ChangeOptions();
 
-  /** The selected events of one topic. */
+  /** The number of events that the replay sends to one topic. */
   record Topic(String topic, long events) {}
 
-  /** The selected events of one aggregate type. */
+  /** The number of events of one aggregate type that the replay sends. */
   record Type(String aggregateType, long events) {}
 
   @Override
@@ -118,8 +118,7 @@ public final class ReplayCommand extends Subcommand {
   }
 
   /**
-   * Refuses events that the relay cannot send. A null selection stands for the events of the
-   * unfinished replay.
+   * A check that refuses the command if the relay cannot send some of the selected events. When an interrupted replay is resumed, the argument is null, and the check applies to the events of that replay.
    */
   private interface Precondition {
     void require(OutboxAdmin.@Nullable Selection events) throws SQLException;

@@ -21,18 +21,19 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 import org.outboxconnect.operations.internal.cli.Json;
 
 /**
- * The client through which the commands call Kafka Connect's REST API. {@link RestClient} sends the
- * requests. This class parses the responses, waits for a rebalance, and turns a failure into an
+ * The client through which the commands of {@code outboxctl} call Kafka Connect's REST API. {@link RestClient} sends the
+ * requests. This class parses the responses, retries a request while the Connect cluster is rebalancing, and turns a failure into an
  * error with a hint.
  */
 public final class ConnectClient {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(100); // exceeds Connect's 90 s timeout
+  /** How long to wait for a response. This is longer than Connect's own timeout of 90 seconds. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(100);
+
   private static final int REBALANCE_RETRIES = 30;
 
   /**
-   * Matches the requests that get the short timeout. A worker answers these requests from memory,
-   * so a worker that exceeds the short timeout is frozen.
+   * Matches the paths of the requests that get the short timeout, {@link #QUICK_TIMEOUT}. A worker answers these requests from memory, so a worker that takes longer is considered frozen.
    */
   private static final Pattern QUICK = Pattern.compile("/connectors\\?.*|/connectors/[^/]+/topics");
 
@@ -42,10 +43,10 @@ public final class ConnectClient {
   private final String base;
   private final @Nullable String login;
 
-  /** A response with its HTTP status; the body is a missing node if it is empty. */
+  /** The HTTP status and the parsed JSON body of a response. An empty body is represented by Jackson's {@code MissingNode}. */
   public record Response(int status, JsonNode body) {}
 
-  /** Prepares to call one worker. */
+  /** Creates a client for the Connect worker at this URL, without connecting to the worker yet. */
   public ConnectClient(String url) {
     try {
       URI uri = new URI(url.contains("://") ? url.strip() : "http://" + url.strip());
@@ -76,7 +77,7 @@ public final class ConnectClient {
   }
 
   /**
-   * Returns the LSN from which a Debezium {@code PostgresConnector} would resume; 0 if it has none.
+   * Returns the LSN from which a Debezium {@code PostgresConnector} would resume, or 0 if the connector has no stored offset.
    */
   public long storedLsn(Connector connector) {
     JsonNode offsets =
@@ -118,7 +119,7 @@ public final class ConnectClient {
   }
 
   /**
-   * Sends a request that must succeed.
+   * Sends a request and returns the body of the response. Throws if the HTTP status is not 2xx.
    *
    * @param body a map or tree to send as JSON
    */
@@ -162,7 +163,8 @@ public final class ConnectClient {
   }
 
   private HttpResponse<byte[]> exchange(String method, String path, @Nullable Object body) {
-    if (rest == null) { // Create it on first use, because a new HttpClient starts a thread.
+    // Create the REST client only on first use, because its HttpClient starts a thread.
+    if (rest == null) {
       String given = login;
       rest =
           new RestClient(

@@ -17,12 +17,12 @@ import org.outboxconnect.operations.internal.cli.CommandException;
 /**
  * A deployed connector.
  *
- * @param model its settings, with config provider references unresolved; they may contain secrets
+ * @param model the connector's settings, which may contain secrets. References to config providers are not resolved.
  * @param status the response of {@code /connectors/NAME/status}
  */
 public record Connector(String name, ConnectorModel model, JsonNode status) {
 
-  /** The class of the converter that decodes binary payloads and tombstones. */
+  /** The class name of the Kafka Connect converter that a connector needs to publish binary payloads and tombstones. The outbox stores such payloads as text, which this converter decodes. */
   public static final String CONVERTER = "org.outboxconnect.connect.OutboxConverter";
 
   static Connector read(String name, JsonNode expanded) {
@@ -37,12 +37,9 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Selects the connectors that relay an outbox. If the settings of some connectors contain the
-   * URL's host, port and database literally, only those connectors are returned. If there are none,
-   * the result has the connectors that might mean this database, because they use config provider
-   * references or another name for the host.
+   * Selects the connectors that relay an outbox. It prefers the connectors whose settings literally contain the host, port and database of {@code url}. If there is no such connector, it returns the connectors that might still connect to this database. Their settings can use config provider references, or another name for the same host.
    *
-   * @throws CommandException if several fit equally well
+   * @throws CommandException if no connector matches the URL literally, and several of the possible connectors have the same slot name
    */
   public static List<Connector> relaying(Outbox outbox, DatabaseUrl url, List<Connector> all) {
     List<Connector> possible = all.stream().filter(each -> each.mayRelay(outbox, url)).toList();
@@ -79,8 +76,7 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Whether the connector has this name, or is one of its shards. For example, {@code outbox} also
-   * matches {@code outbox_2_0}.
+   * Whether the connector has this name, with or without a shard suffix. For example, the name {@code outbox} also matches the connector {@code outbox_2_0}, which is shard 0 of 2.
    */
   public boolean hasName(String given) {
     return name.matches(Pattern.quote(given) + "([_-]\\d+[_-]\\d+)?");
@@ -100,8 +96,7 @@ public record Connector(String name, ConnectorModel model, JsonNode status) {
   }
 
   /**
-   * Returns RUNNING if the connector and all its tasks run. Otherwise it returns FAILED if any of
-   * them has failed, and if none has failed, the first state that is not RUNNING. A running
+   * Returns RUNNING if the connector and all its tasks run. Returns FAILED if the connector or any task has failed. In all other cases, it returns the first of their states that is not RUNNING. A running
    * connector without tasks counts as UNASSIGNED.
    */
   public String state() {

@@ -13,7 +13,7 @@ import org.outboxconnect.operations.internal.cli.Times;
 /** Stops and resumes connectors, and waits for conditions. */
 public record Control(Context context, Duration timeout) {
 
-  /** Returns whether a condition became true within the timeout. */
+  /** Waits until a condition is true. Returns false if the timeout expires first. */
   public boolean await(Callable<Boolean> condition) throws Exception {
     long start = System.nanoTime();
     boolean announced = false;
@@ -44,8 +44,7 @@ public record Control(Context context, Duration timeout) {
 
   /**
    * Returns the status of a connector. If its state is FAILED, this method first waits up to {@code
-   * patience} for the state to change, because after a restart Connect keeps reporting the old
-   * failure until a new task has started.
+   * patience} for the state to change. The reason is that, after a restart, Connect keeps reporting the old failure until a new task has started.
    */
   public Connector statusAfterRestart(String name, Duration patience) throws Exception {
     Connector status = status(name);
@@ -63,7 +62,7 @@ public record Control(Context context, Duration timeout) {
     requireStopped(name);
   }
 
-  /** Fails if something has started the connector again. */
+  /** Refuses the command unless the connector is stopped. Another program, such as the Strimzi operator, can restart a connector that the command has stopped. */
   public void requireStopped(String name) {
     if (!isStopped(name)) {
       throw CommandException.refused(
@@ -80,8 +79,7 @@ public record Control(Context context, Duration timeout) {
   /** Deletes the offsets of a stopped connector. */
   public void deleteOffsets(String name) throws Exception {
     String path = ConnectorModel.path(name) + "/offsets";
-    // Retry, because the worker rejects the deletion until it has read the empty task list from its
-    // config topic.
+    // Retry the deletion, because the worker can reject it shortly after the stop. Stopping a connector writes an empty task list to Connect's config topic, and the worker accepts the deletion only after it has read that list.
     boolean deleted =
         await(
             () -> {
@@ -98,7 +96,7 @@ public record Control(Context context, Duration timeout) {
     context.connect().call("PUT", ConnectorModel.path(name) + "/resume", null);
   }
 
-  /** The error for a connector that does not run, with the most useful line of its trace. */
+  /** Returns the error to report for a connector that is not running. If the connector has failed, the message includes the most useful line of its stack trace. */
   public CommandException notRunning(Connector connector) {
     if (connector.state().matches("STOPPED|PAUSED")) {
       return CommandException.refused(

@@ -8,25 +8,22 @@ import java.util.stream.Collectors;
 
 /**
  * A login role that can read all of the user's tables, so that a backup may run {@code pg_dump} as
- * that role. If the role cannot read even one of our tables, which are those that Outbox Connect
- * has created, the whole dump fails.
+ * that role. In this class, "our tables" are the tables that Outbox Connect has created, and "the user's tables" are all others. A single one of our tables that the role cannot read makes the whole dump fail.
  *
- * @param name quoted for SQL
- * @param unreadable our tables and sequences that it cannot read
+ * @param name the role's name, quoted for SQL
+ * @param unreadable those of our tables and sequences that the role cannot read
  */
 public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreadable) {
 
   /**
    * A table or sequence.
    *
-   * @param name with its schema, quoted for SQL
+   * @param name the relation's name with its schema, quoted for SQL
    */
   public record Relation(String schema, String name) {}
 
   /**
-   * Finds the login roles that can read all of the user's tables, each with our relations that it
-   * cannot read. If the user has no tables, every role would meet that condition, so the query then
-   * returns only the database's owner.
+   * Finds the login roles that can read all of the user's tables. For each role, the query also lists those of our tables and sequences that the role cannot read. If the user has no tables, every role would qualify, so the query then returns only the database's owner.
    */
   private static final String ALL =
       """
@@ -86,8 +83,7 @@ public record DumpRole(String name, boolean ownsDatabase, List<Relation> unreada
   }
 
   /**
-   * Returns a warning that the role's dump will fail after the current command, which leaves the
-   * role without access to our tables in the given schema. The warning includes the grant that
+   * Returns a warning that the role's dump will fail once the current {@code outboxctl} command has finished, because the role will then lack access to our tables in the given schema. The warning includes the grant that
    * repairs the dump.
    */
   public String warningOfNew(String schema) {

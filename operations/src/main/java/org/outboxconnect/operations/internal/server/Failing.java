@@ -17,7 +17,7 @@ import org.outboxconnect.storeadmin.InboxAdmin;
 import org.outboxconnect.storeadmin.OutboxAdmin;
 
 /**
- * Selects the monitor's diagnoses that make {@code status} and {@code doctor} exit with 1. Users'
+ * Selects those of the monitor's diagnoses that make the commands {@code outboxctl status} and {@code outboxctl doctor} exit with 1. Users'
  * scripts depend on that exit code, so the selection must stay stable. The commands get the
  * monitor's other diagnoses from {@link MonitorView}, and print them only as advice.
  */
@@ -28,7 +28,7 @@ public final class Failing {
   /**
    * Returns the findings for one outbox.
    *
-   * @param maxDelay the longest delay that is fine; null for the monitor's threshold
+   * @param maxDelay the longest delay of the relay that does not cause a finding, or null to use the monitor's default threshold
    */
   public static List<Finding> of(
       String outbox, OutboxAdmin.Status status, @Nullable Duration maxDelay) {
@@ -73,7 +73,7 @@ public final class Failing {
   }
 
   /**
-   * Returns the finding for a publish error that holds up an event. Only the command {@code status}
+   * Returns a finding for the relay's last publish error, if that error may be the reason why events are waiting. Only the command {@code status}
    * reports this finding.
    */
   public static Optional<Finding> blockingError(String outbox, OutboxAdmin.Status status) {

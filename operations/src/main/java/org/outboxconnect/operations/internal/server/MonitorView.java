@@ -21,14 +21,12 @@ import org.outboxconnect.storeadmin.Finding;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * What the monitor would report about the database now. The commands {@code status} and {@code
- * doctor} use this class, so that an operator who has received an alert from the monitor finds the
- * same condition in their output.
+ * Applies the monitor's rules to the database once, and provides the findings that the monitor would report. The commands {@code outboxctl status} and {@code outboxctl doctor} print these findings. An operator who has received an alert from the monitor therefore finds the same condition in the output of those commands.
  */
 public final class MonitorView {
 
   /**
-   * The text that the commands print about the monitor's rules that detect trends. The commands
+   * The note with which the commands tell the user that they have not checked the monitor's rules for trends. The commands
    * poll only once, so they lack the history that those rules need.
    */
   public static final String TRENDS =
@@ -40,14 +38,13 @@ public final class MonitorView {
     this.checkup = checkup;
   }
 
-  /** Polls the database once. A failure does not throw; see {@link #failure}. */
+  /** Polls the database once. If the poll fails, this method does not throw, and {@link #failure} returns the reason. */
   public static MonitorView of(Context context) {
     return of(context, List.of());
   }
 
   /**
-   * Polls the database once, like {@link #of(Context)}. The settings of the given connectors show
-   * which slot relays a table of the one-table setup.
+   * Polls the database once, like {@link #of(Context)}. The given connectors are needed for the one-table setup, which has no registry. Their settings show from which slot the events of such an outbox table are read.
    */
   public static MonitorView of(Context context, List<Connector> connectors) {
     Map<String, Capture> captures = new HashMap<>();
@@ -79,7 +76,7 @@ public final class MonitorView {
         : url;
   }
 
-  /** Why the poll has failed; empty if it has not. */
+  /** Returns the reason why the poll of the database failed, or an empty string if the poll succeeded. */
   public String failure() {
     return checkup.value().isPresent() ? "" : checkup.explanation();
   }
@@ -144,14 +141,14 @@ public final class MonitorView {
       case OUTBOX -> found.outbox() != null && found.outbox().sample().equals(outbox);
       case SLOT -> outbox.slots().contains(found.subject().name());
       case SERVER -> true;
-      case CONNECTOR, CONSUMER -> false; // The commands check connectors and inboxes themselves.
+      // Omit the monitor's findings about connectors and consumers, because status and doctor
+      // check connectors and inboxes themselves.
+      case CONNECTOR, CONSUMER -> false;
     };
   }
 
   /**
-   * Whether the command's own findings already include this kind of finding, or its cause. A cause
-   * counts because, once the command has reported why an outbox delivers nothing, further findings
-   * about the effects would only distract.
+   * Whether the command's own findings already include this kind of finding, or a finding that is its cause. Once the command has reported why an outbox delivers nothing, further findings about the effects would only distract.
    */
   private boolean isReported(FindingKind kind, OutboxSample outbox, Collection<Finding> reported) {
     for (Finding own : reported) {
@@ -167,7 +164,7 @@ public final class MonitorView {
     return false;
   }
 
-  /** Whether a slot or connector is known to belong to this outbox. */
+  /** Whether the subject of a finding, which is a slot or a connector, is known to belong to this outbox. That is the case if the database has no other outbox, or if the subject is one of this outbox's slots. */
   private boolean belongsTo(OutboxSample outbox, String subject) {
     return outboxes(any -> true).size() == 1
         || outbox.slots().stream().anyMatch(slot -> subject.equals("slot " + slot));

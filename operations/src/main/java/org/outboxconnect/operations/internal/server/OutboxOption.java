@@ -62,8 +62,7 @@ public final class OutboxOption {
   }
 
   /**
-   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. For a
-   * consumer's database, which has only an inbox, it returns an empty list instead of refusing.
+   * Returns the outbox that {@code --outbox} names, or all outboxes if the option is absent. Unlike {@link #all(StoreAdmin)}, this method accepts a database that has an inbox but no outbox, such as a consumer's database. It then returns an empty list.
    */
   public List<OutboxAdmin> allBesideInbox(StoreAdmin store) {
     return store.inbox().isInstalled() ? find(store) : all(store);

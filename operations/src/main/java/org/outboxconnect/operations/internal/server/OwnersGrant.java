@@ -5,8 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code SELECT} privilege that {@code install} gives the owner of a database on our tables, so
- * that the owner can run {@code pg_dump}. The privilege exposes the payloads of all outboxes, so
+ * The {@code SELECT} privilege on the tables of Outbox Connect that {@code outboxctl install} grants to the database's owner. The owner needs the privilege to run {@code pg_dump}. The privilege exposes the payloads of all outboxes, so
  * the owner keeps it only while no other role writes events.
  */
 public final class OwnersGrant {
@@ -35,6 +34,12 @@ public final class OwnersGrant {
       $grant$;
       """;
 
+  /**
+   * The statements that let the database's owner read one relation. For the table {@code
+   * outbox_copies}, they also grant {@code SELECT} on the column {@code event}. That column
+   * privilege gives no further access. It is a marker by which {@link #exists} distinguishes the
+   * grant of {@code outboxctl install} from a grant that the user has made.
+   */
   private static final String GRANT =
       """
       IF NOT has_schema_privilege(reader, object.schema, 'USAGE') THEN
@@ -75,8 +80,7 @@ public final class OwnersGrant {
   }
 
   /**
-   * Returns the SQL that lets the database's owner read the inbox on the search path, which has no
-   * payloads.
+   * Returns the SQL that lets the database's owner read the inbox on the search path. This grant exposes no payloads, because the inbox does not store any.
    */
   public static String grantInbox() {
     return FOR_EACH_RELATION.formatted(INBOX_TABLES, GRANT);
@@ -96,7 +100,7 @@ public final class OwnersGrant {
     return database.holds(IS_MARKED);
   }
 
-  /** Whether a service other than the database's owner can write through these roles. */
+  /** Whether a login role other than the database's owner can write events through the given group roles. Members of a writer role can call the write functions, and members of an inserter role can insert rows directly. Superusers and roles with {@code CREATEROLE} are not counted. */
   public static boolean hasOtherWriters(PostgresDatabase database, List<Roles> roles)
       throws SQLException {
     List<String> groups = new ArrayList<>();

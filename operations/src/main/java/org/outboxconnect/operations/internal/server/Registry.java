@@ -3,7 +3,7 @@ package org.outboxconnect.operations.internal.server;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Reads the outboxes of the installation on the search path. */
+/** Lists the outboxes in the table {@code outbox_registry}. If the database has several installations of Outbox Connect, this class reads the installation whose schema is on the connection's search path. */
 public final class Registry {
 
   private static final String OUTBOXES =
@@ -28,7 +28,7 @@ public final class Registry {
 
   /**
    * Reads the outboxes of an installation whose schema version is below V5. Those versions have no
-   * registry, and keep the slot and publication names in the comment of a generated function.
+   * registry, and keep the slot and publication names in the SQL comment of the function {@code <table>_emit}, which is generated for each outbox.
    */
   private static final String BEFORE_V5 =
       """
@@ -47,8 +47,7 @@ public final class Registry {
   /**
    * Reconstructs the outboxes from the source of their generated write functions, if the registry
    * is empty. The source contains the names of each shard's slot and publication, because the
-   * functions check them. The exception is functions that leave every row in the table, as they do
-   * for a polling relay. They have no such check.
+   * functions check them. However, functions that leave every row in the table, as they do for a polling relay, have no such check. The query returns the default names for their outbox.
    */
   private static final String GENERATED =
       """
@@ -66,9 +65,7 @@ public final class Registry {
   private Registry() {}
 
   /**
-   * Returns the registered outboxes. {@link Outbox#hadSlot} can miss a former slot if the current
-   * role cannot read the housekeeping table {@code outbox_marks}, because a row in that table is
-   * one of the signs that the outbox has had a slot.
+   * Returns the registered outboxes. A row in the housekeeping table {@code outbox_marks} is one of the signs that an outbox has had a slot. If the current role cannot read that table, {@link Outbox#hadSlot} can therefore be false although the outbox has had a slot.
    */
   public static List<Outbox> all(PostgresDatabase database) throws SQLException {
     boolean seesMarks = database.holds("SELECT has_table_privilege('outbox_marks', 'SELECT')");
@@ -78,7 +75,7 @@ public final class Registry {
             seesMarks ? "outbox_table IN (SELECT outbox_table FROM outbox_marks)" : "false"));
   }
 
-  /** The registered outbox of a table, which is given with its schema. */
+  /** Returns the registered outbox with this table name. The name must include the schema. */
   public static Outbox get(PostgresDatabase database, String table) throws SQLException {
     return all(database).stream()
         .filter(each -> each.table().equals(table))

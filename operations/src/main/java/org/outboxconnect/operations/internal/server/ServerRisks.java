@@ -10,13 +10,12 @@ import org.outboxconnect.internal.standby.SynchronousStandbys;
 import org.outboxconnect.storeadmin.Finding;
 
 /**
- * Finds the properties of a PostgreSQL server that make CDC unsafe. A finding is an error if it is
- * already doing harm.
+ * Finds the properties of a PostgreSQL server that make CDC unsafe. A property that is already doing harm is reported as an error, and any other as a warning.
  */
 public final class ServerRisks {
 
   /**
-   * Finds the slots whose connector PostgreSQL has chosen as a synchronous standby. The query finds
+   * Finds the slots that are read by a connector that PostgreSQL treats as a synchronous standby. Commits can then wait for that connector. The query finds
    * nothing unless the current role has pg_read_all_stats, because PostgreSQL hides {@code
    * sync_state} from other roles.
    */
@@ -27,15 +26,14 @@ public final class ServerRisks {
       """;
 
   /**
-   * The oldest minor version that gets no warning, by major version. docs/compatibility.md gives
-   * the reasons.
+   * Maps each major version of PostgreSQL to its oldest minor version that gets no warning. Older minor versions have known bugs in logical decoding, which docs/compatibility.md describes.
    */
   private static final Map<Integer, Integer> MINIMUM_MINOR =
       Map.of(14, 18, 15, 15, 16, 11, 17, 7, 18, 1);
 
   private ServerRisks() {}
 
-  /** The risks of the server behind a connection, for the connectors of these slots. */
+  /** Returns a finding for each risk that the database's server poses to the connectors that read the given slots. */
   public static List<Finding> of(PostgresDatabase database, List<String> slots)
       throws SQLException {
     List<Finding> risks = new ArrayList<>(ofStandbys(database, slots));

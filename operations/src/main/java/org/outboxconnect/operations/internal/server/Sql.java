@@ -29,12 +29,12 @@ public final class Sql {
     return '"' + name.replace("\"", "\"\"") + '"';
   }
 
-  /** Quotes a value, for either setting of {@code standard_conforming_strings}. */
+  /** Quotes a value as an SQL string literal. The literal is correct whether {@code standard_conforming_strings} is on or off. */
   public static String literal(String text) {
     return (text.contains("\\") ? "E'" : "'") + text.replace("\\", "\\\\").replace("'", "''") + "'";
   }
 
-  /** The statements that run files such as {@code admin/3_slot.sql} for one outbox. */
+  /** Reads packaged SQL files, such as {@code admin/3_slot.sql}, and returns their statements. The list starts with a {@code SET} statement that tells the files which outbox table to work on. */
   public static List<String> files(String table, String... paths) {
     List<String> statements = new ArrayList<>();
     statements.add("SET outbox.table_name = " + literal(table) + ";");
@@ -55,8 +55,7 @@ public final class Sql {
   }
 
   /**
-   * Runs statements that are safe to repeat, while relays may be running. A statement that collides
-   * with another session is retried, unless it is part of a larger transaction.
+   * Runs statements, and retries a statement that fails because of a deadlock or a concurrent change of the same catalog row. Such conflicts can occur because relays may be running. The statements must therefore be safe to repeat. A statement that is part of a larger transaction is not retried.
    */
   public static void runWithRetries(Context context, List<String> statements) throws SQLException {
     for (String sql : statements) {
