@@ -11,8 +11,8 @@ import org.outboxconnect.monitor.verdict.Severity;
  *
  * @param at the time of the poll
  * @param server the server's name
- * @param polled whether the poll succeeded; if not, it has only findings about the server itself
- * @param findings most severe first
+ * @param polled whether the poll succeeded; a failed poll has only findings about the server itself
+ * @param findings the problems that the poll found, most severe first
  */
 record PollResult(Instant at, String server, boolean polled, List<Finding> findings) {
 
@@ -21,8 +21,7 @@ record PollResult(Instant at, String server, boolean polled, List<Finding> findi
   }
 
   /**
-   * Whether this poll has examined the subject of the given alert. Only then does the absence of
-   * the alert's finding mean that the problem is gone.
+   * Whether this poll was able to examine the subject of the given alert, such as a slot or a connector. If it was, and the poll has no finding for the alert, the problem is gone. If it was not, a missing finding says nothing about the problem.
    */
   boolean covers(AlertKey key) {
     return key.subject().server().equals(server)

@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Posts JSON. Failure descriptions never contain the URL, which is a secret. */
+/** Sends JSON to a webhook in an HTTP POST request. The description of a failure never contains the webhook's URL, because that URL is a secret. */
 final class Post {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Status codes that reject the body, so a retry would fail too. */
+  /** The HTTP status codes with which a webhook rejects the request's body. A retry with the same body would fail too. */
   private static final Set<Integer> REFUSED = Set.of(400, 413, 415, 422);
 
   private final Duration timeout;
@@ -42,8 +42,8 @@ final class Post {
   /**
    * The result of one attempt.
    *
-   * @param kind whether a retry can help
-   * @param why a status or the name of an exception
+   * @param kind whether the body was delivered, the attempt failed and can be retried, or the webhook refused the body so that a retry cannot help
+   * @param why the HTTP status code, or the class name of the exception if there is no complete response
    */
   record Outcome(Kind kind, String why) {
     enum Kind {
@@ -54,8 +54,7 @@ final class Post {
   }
 
   /**
-   * Posts the body to the address once. An exception from either supplier counts as a failure, so
-   * the delivery thread survives it.
+   * Posts the body to the address once. If either supplier throws an exception, this method returns a failed outcome, so that the exception does not end the calling thread, which delivers the alerts.
    */
   Outcome send(Supplier<URI> address, Supplier<String> body) throws InterruptedException {
     try {

@@ -17,7 +17,7 @@ final class Undelivered {
   }
 
   /**
-   * Adds a message, replacing an older one of the same alert; never waits.
+   * Adds a message to the queue, where it replaces any older message of the same alert. This method does not block if the queue is full.
    *
    * @return false if the oldest message was dropped to make space
    */

@@ -15,7 +15,7 @@ import org.outboxconnect.monitor.config.WebhookConfig;
 import org.outboxconnect.monitor.status.Finding;
 
 /**
- * One webhook, with its pending messages and a delivery thread that starts with the first message.
+ * Sends alerts to one webhook. It queues the messages and delivers them on its own thread, which starts when the first message is queued.
  * Thread-safe.
  */
 final class Webhook implements AutoCloseable {
@@ -59,7 +59,7 @@ final class Webhook implements AutoCloseable {
     return firing;
   }
 
-  /** Queues the messages that a poll causes for this webhook. Never waits for the network. */
+  /** Queues the alert messages that result from one poll of a database server. This method never waits for the network. {@code isScraped} is true if the monitor's metrics have been scraped recently. */
   synchronized void see(PollResult pollResult, boolean isScraped) {
     boolean startsHeadroomAlerts =
         switch (config.headroomAlerts()) {
@@ -67,10 +67,7 @@ final class Webhook implements AutoCloseable {
           case ALWAYS -> true;
           case NEVER -> false;
         };
-    // Leave out the findings about a slot's remaining room for WAL if this webhook must not start
-    // such alerts, for example because Prometheus is scraping the metrics and raises them itself.
-    // Keep the finding of an alert that has already fired, because without it the alert would be
-    // reported as resolved as soon as a scrape happens.
+    // A slot's headroom is the WAL that can still be written before the slot is invalidated or the disk is full. Leave out the findings about headroom if this webhook must not start such alerts, for example because Prometheus is scraping the metrics and raises the alerts itself. However, keep the finding of an alert that is already firing. Without its finding, that alert would be reported as resolved as soon as Prometheus starts to scrape.
     List<Finding> findings =
         pollResult.findings().stream()
             .filter(
@@ -115,8 +112,7 @@ final class Webhook implements AutoCloseable {
   }
 
   /**
-   * Makes one attempt to deliver a message, and returns the number of consecutive failures after
-   * it.
+   * Makes one attempt to deliver a message, and returns the updated number of consecutive failed attempts. The result is 0 if the webhook has accepted the message, or has rejected it for good.
    */
   private int deliver(AlertMessage message, Post post, int failuresBefore)
       throws InterruptedException {
@@ -125,7 +121,7 @@ final class Webhook implements AutoCloseable {
             config.url(), () -> AlertBody.of(message, config.format(), clock.instant(), monitor));
     if (outcome.kind() == Outcome.Kind.FAILED) {
       failedAttempts.inc();
-      if (failuresBefore == 0) { // only the first of consecutive failures is logged
+      if (failuresBefore == 0) { // Log only the first failure in a series of failures.
         LOG.log(Level.WARNING, "Webhook [{0}] failed ({1}); retrying", name(), outcome.why());
       }
       return failuresBefore + 1;

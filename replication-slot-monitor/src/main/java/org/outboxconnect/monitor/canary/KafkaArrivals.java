@@ -17,7 +17,7 @@ import org.outboxconnect.monitor.config.CanaryConfig;
 /**
  * Reads the new records of a topic in a daemon thread, and passes them to {@link Arrivals}, which
  * looks for canary messages. The consumer belongs to no consumer group and commits nothing. This is
- * the only class that needs {@code kafka-clients}, and it is not loaded if that library is missing.
+ * the only class that needs {@code kafka-clients}, and the monitor does not load this class if that library is missing.
  */
 record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Runnable {
 
@@ -31,10 +31,12 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
         read(consumer);
       } catch (IOException
           | RuntimeException
-              failure) { // Report it and retry, because the next attempt may succeed.
+              failure) {
+        // Report the failure. The loop then retries, because the next attempt may succeed.
         arrivals.cannotRead(describe(failure));
-      } catch (
-          LinkageError incomplete) { // Uncaught, a missing class would end this thread silently.
+      } catch (LinkageError incomplete) {
+        // A class that the Kafka client needs is missing. Report the error, because an uncaught
+        // error would end this thread silently.
         arrivals.cannotRead(
             "class %s is missing. %s".formatted(incomplete.getMessage(), Arrivals.HINT));
       }
@@ -73,7 +75,7 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
     }
     consumer.assign(partitions);
     consumer.seekToEnd(partitions);
-    // seekToEnd is lazy. This call resolves the offsets, and throws if it cannot.
+    // seekToEnd takes effect only when an offset is first needed. Calling position() makes the consumer look up the end offsets at once, and throws an exception if the lookup fails.
     partitions.forEach(partition -> consumer.position(partition, PATIENCE));
     arrivals.connected();
     while (!arrivals.isClosed(Duration.ZERO)) {
@@ -88,8 +90,7 @@ record KafkaArrivals(CanaryConfig.Kafka config, Arrivals arrivals) implements Ru
   }
 
   /**
-   * Describes a failure. A client exception's message can contain settings, so only its class name
-   * is reported.
+   * Returns the message of an {@link IOException}, and only the class name of any other exception. The message of an exception from the Kafka client is not shown, because it can contain the consumer's settings.
    */
   private static String describe(Exception failure) {
     return failure instanceof IOException && failure.getMessage() != null

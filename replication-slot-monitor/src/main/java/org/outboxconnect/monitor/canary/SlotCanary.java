@@ -17,10 +17,8 @@ import org.outboxconnect.monitor.sample.SlotSample;
 import org.outboxconnect.monitor.status.CanaryStatus;
 
 /**
- * The canary of one server. It notes a WAL position, which is either the current end of the WAL or
- * the position of a logical decoding message that it writes. Each later poll of the server yields a
- * {@link ServerSample}, from which the canary sees when the slots have confirmed that position. It
- * has no connection of its own.
+ * The canary of one server, which measures how long the server's slots take to confirm a WAL position. The position is either the current end of the WAL, or the position of a logical decoding message that the canary writes. Each later poll of the server yields a
+ * {@link ServerSample}, from which the canary sees when the slots have confirmed that position. The canary has no database connection of its own.
  *
  * <p>Only the polling thread calls {@link #after}; any thread may call {@link #statuses}.
  */
@@ -61,11 +59,10 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Creates the canary without writing anything. If arrivals in Kafka are to be checked, it starts
-   * a daemon thread that reads them.
+   * Creates the canary without writing anything. If the configuration also asks to check that the canary's messages arrive in Kafka, this method starts a daemon thread that reads their topic.
    *
    * @param server name of the server in the configuration
-   * @param config what to write, and which slots must confirm it
+   * @param config the canary's settings, such as the interval and the slots to measure
    * @param writer writes the messages, on the connection with which the monitor polls the server
    * @param clock the monitor's clock
    */
@@ -74,7 +71,7 @@ public final class SlotCanary implements AutoCloseable {
     return new SlotCanary(server, config, writer, clock, Arrivals.of(config.kafka(), clock));
   }
 
-  /** Processes a sample and writes a message if one is due. Call it after each successful poll. */
+  /** Reads from the sample which positions the slots have confirmed, and starts a new measurement if one is due. Call this method after each successful poll of the server. */
   public void after(ServerSample sample) {
     boolean standby = sample.isStandby();
     slots.forEach((name, pending) -> look(pending, sample, sample.slot(name)));
@@ -105,8 +102,7 @@ public final class SlotCanary implements AutoCloseable {
   }
 
   /**
-   * Starts a measurement. By default it only records the end of WAL, instead of writing a logical
-   * decoding message, because the database's other slots would also receive such a message.
+   * Starts a measurement. If a message prefix is configured, this method writes a logical decoding message. By default there is no prefix, and it only records the end of the WAL, because the database's other slots would also receive such a message.
    */
   private void start(ServerSample sample) {
     Instant now = clock.instant();
@@ -119,9 +115,9 @@ public final class SlotCanary implements AutoCloseable {
 
   private void write(Instant now) {
     String text = Token.next();
-    arrivals.expect(
-        text,
-        now); // Expect the text before writing it, so that an early arrival in Kafka is not missed.
+    // Start looking for the text in Kafka before writing the message, so that the message is not
+    // missed if it arrives very quickly.
+    arrivals.expect(text, now);
     Reading<Lsn> position = writer.emit(config.prefix(), text);
     if (position instanceof Reading.Unknown<Lsn> unknown) {
       writeProblem = "The message could not be written: " + unknown.detail();

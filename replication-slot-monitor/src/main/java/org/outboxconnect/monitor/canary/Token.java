@@ -7,14 +7,16 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The unique text of a canary message, and the encodings in which a converter may deliver it:
- * plain, Base64 or hexadecimal, as Debezium encodes bytes. The text's length is a multiple of three
+ * Creates the unique text of a logical decoding message that the canary writes, and finds that text in a Kafka record. The record may contain the text as it is, in Base64 or in hexadecimal, depending on how Debezium and the Kafka Connect converter encode bytes. The text's length is a multiple of three
  * bytes, so its Base64 form has no padding and does not depend on any bytes that follow it.
  */
 final class Token {
 
-  private static final String BEGINNING =
-      "canary"; // With a UUID's 36 characters, the text has 42 bytes, a multiple of three.
+  /**
+   * The start of every text. These 6 characters and the 36 characters of the UUID that follows add
+   * up to 42 bytes, which is a multiple of three.
+   */
+  private static final String BEGINNING = "canary";
 
   private Token() {}
 

@@ -19,11 +19,11 @@ import org.outboxconnect.monitor.verdict.Severity;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * The output of a Nagios plugin.
+ * The result of the monitor's {@code check} command, which is printed in the format of a Nagios plugin.
  *
- * @param state determines the exit code
- * @param text what is wrong, most severe first
- * @param performance figures for graphs
+ * @param state the overall state, which determines the exit code
+ * @param text the problems, most severe first; if there are none, a summary of the slots and outboxes
+ * @param performance the Nagios performance data, which are measurements from which graphs can be drawn
  */
 record CheckReport(CheckState state, String text, List<String> performance) {
 
@@ -37,7 +37,7 @@ record CheckReport(CheckState state, String text, List<String> performance) {
   }
 
   /**
-   * Summarizes a status.
+   * Creates the report from the monitor's status, which holds the results of the latest polls.
    *
    * @param slot the only slot to check; null for all
    */
@@ -137,7 +137,7 @@ record CheckReport(CheckState state, String text, List<String> performance) {
     return all.isEmpty() ? "no slots, and no outbox in this database" : all;
   }
 
-  /** Formats the report as the one line that a plugin prints. */
+  /** Formats the report as the one line that a Nagios plugin prints. */
   String line() {
     String plain = text.replaceAll("\\s+", " ").replace('|', '/');
     String shown = plain.length() > LONGEST_TEXT ? plain.substring(0, LONGEST_TEXT) + "…" : plain;

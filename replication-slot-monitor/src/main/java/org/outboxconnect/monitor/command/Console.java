@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param out for the command's output
  * @param err for the log and for errors
- * @param environment its variables
+ * @param environment the environment variables
  * @param terminal whether the output is a terminal
  */
 record Console(
@@ -20,8 +20,7 @@ record Console(
   }
 
   /**
-   * Whether to use colours. They need a terminal whose TERM is not {@code dumb}, and a non-empty
-   * environment variable NO_COLOR turns them off.
+   * Whether to use colours. Colours are used only if the output is a terminal, the environment variable TERM is not {@code dumb}, and the variable NO_COLOR is unset or empty.
    */
   boolean coloured() {
     boolean refused = !environment.getOrDefault("NO_COLOR", "").isEmpty();

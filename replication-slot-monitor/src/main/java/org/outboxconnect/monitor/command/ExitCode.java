@@ -1,6 +1,6 @@
 package org.outboxconnect.monitor.command;
 
-/** The exit codes of {@code run} and {@code watch}; {@code check} uses {@link CheckState}. */
+/** The exit codes of the monitor's commands {@code run} and {@code watch}. The command {@code check} takes its exit codes from {@link CheckState}. */
 final class ExitCode {
 
   static final int GOOD = 0;
@@ -11,7 +11,7 @@ final class ExitCode {
   /** The output cannot be written: the disk is full, or the reader has closed the pipe. */
   static final int NOT_PRINTED = 1;
 
-  /** {@code watch --once} could not read a server. */
+  /** {@code watch --once} could not poll one of the database servers. */
   static final int NOT_READ = 1;
 
   /** The command line or the configuration is wrong. */

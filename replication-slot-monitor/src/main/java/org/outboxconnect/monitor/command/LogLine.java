@@ -10,12 +10,12 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.outboxconnect.monitor.watch.DriverLog;
 
-/** Formats each log record as one line on stderr, whatever its text contains. */
+/** Formats each log record as one line for stderr, even if the record's text contains line breaks or other control characters. */
 final class LogLine extends Formatter {
 
   private static final int MAX_CAUSES = 5;
 
-  /** Sends the log of the whole JVM to stderr, from INFO on. */
+  /** Sends the log of the whole JVM to stderr, for the level INFO and above. */
   static void toStandardError() {
     silence();
     ConsoleHandler handler = new ConsoleHandler();
@@ -56,7 +56,7 @@ final class LogLine extends Formatter {
     return logger == null ? "monitor" : logger.substring(logger.lastIndexOf('.') + 1);
   }
 
-  /** Lists each cause with its top stack frame, which is enough to locate it. */
+  /** Lists an exception and its causes, each with only its top stack frame. That frame is enough to find where the exception was thrown. */
   private static String causes(@Nullable Throwable thrown) {
     StringBuilder text = new StringBuilder();
     Throwable cause = thrown;

@@ -13,8 +13,8 @@ import org.outboxconnect.monitor.status.SlotStatus;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Figures of one slot or outbox as Nagios plugins print them: {@code
- * 'label'=value[UOM];warn;crit;min;max}. What is unknown is left out.
+ * Formats the measurements of one slot or outbox as the performance data of a Nagios plugin: {@code
+ * 'label'=value[UOM];warn;crit;min;max}. UOM is the unit of measurement. A measurement whose value is unknown is left out.
  */
 final class Perfdata {
 
@@ -73,7 +73,7 @@ final class Perfdata {
     }
   }
 
-  /** The growth of the retained WAL in bytes per second, for which Nagios has no unit. */
+  /** Returns the growth of the retained WAL in bytes per second. The value is printed without a unit, because Nagios has no unit for bytes per second. */
   private static @Nullable Double growth(SlotPoint first, SlotPoint last) {
     Long from = first.retained();
     Long to = last.retained();

@@ -5,7 +5,7 @@ import org.outboxconnect.monitor.config.Durations;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads a duration of the command line, from a second to an hour. */
+/** Parses the value of a command-line option as a duration, which must be between one second and one hour. */
 final class Seconds implements ITypeConverter<Duration> {
 
   private static final Duration LEAST = Duration.ofSeconds(1);

@@ -106,7 +106,7 @@ final class WatchTable {
     return time == null ? UNKNOWN : Human.time(time);
   }
 
-  /** Formats a slot's time to exhaustion. A lost or missing slot has none. */
+  /** Formats the forecast time until the slot is invalidated or its WAL fills the disk. For a slot that is already lost or is missing, the result is a dash. */
   private static String left(SlotAssessment slot) {
     SlotSample sample = slot.sample();
     Forecast forecast = slot.forecast();

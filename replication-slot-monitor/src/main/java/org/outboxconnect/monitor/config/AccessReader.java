@@ -23,8 +23,7 @@ import org.outboxconnect.storeadmin.StoreAdminException;
 import org.outboxconnect.storeadmin.StoreUrl;
 
 /**
- * Reads a server's URL, user and password from the configuration. Each call that reads a key also
- * declares the key's syntax and documentation. Its error messages never quote a value.
+ * Reads a server's URL, user and password from the configuration. Each call of a {@link Section} method reads one key, and also declares that key's syntax and its text for the reference documentation. The error messages of this class never quote a configured value.
  */
 final class AccessReader {
 
@@ -33,9 +32,7 @@ final class AccessReader {
   private static final Pattern SECRET = Pattern.compile("(?i)passw|secret|token|credential|arg$");
 
   /**
-   * Matches the URL parameters that are checked even if the URL uses a plugin of the JDBC driver.
-   * Other parameters are then accepted unchecked, because the monitor does not know a plugin's
-   * properties, but secrets and misspelled TLS settings are still rejected.
+   * Matches the names of the URL parameters that are always checked: TLS settings and secrets. If the URL uses a plugin of the JDBC driver, all other parameters are accepted unchecked, because the monitor does not know which parameters the plugin reads. This pattern ensures that secrets and misspelled TLS settings are still rejected in such a URL.
    */
   private static final Pattern NOT_FOR_PLUGIN =
       Pattern.compile("(?i)^s+l|(password|secret|token)$");
@@ -89,8 +86,9 @@ final class AccessReader {
       Section section, String text, @Nullable String user, @Nullable Supplier<String> password) {
     try {
       StoreUrl url = StoreUrl.resolve(text, user, section.environment());
-      StoreAdmin.of(url, Duration.ZERO)
-          .close(); // Fails if this kind of database is unsupported or its driver is missing.
+      // Create a StoreAdmin only to validate the URL. Creating it fails if this kind of database is
+      // unsupported or its driver is missing.
+      StoreAdmin.of(url, Duration.ZERO).close();
       return new Result(
           new ServerAccess(
               url.url(),
@@ -112,9 +110,7 @@ final class AccessReader {
   }
 
   /**
-   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks
-   * cannot be left to the driver. It would quote a URL that it cannot parse in its error message,
-   * and would silently ignore a misspelled parameter.
+   * Rejects a malformed URL, and parameters that are unknown or may contain a secret. These checks cannot be left to the JDBC driver. If the driver cannot parse a URL, its error message quotes that URL with any secret in it. The driver also silently ignores a misspelled parameter.
    */
   private static void requireUsable(DatabaseUrl database, boolean quoteNames) {
     String url = database.jdbcUrl();

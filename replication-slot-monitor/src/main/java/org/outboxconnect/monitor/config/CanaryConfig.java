@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param interval time between two measurements
  * @param slots slots that have to confirm the position
- * @param prefix the prefix of a logical decoding message that marks the position; empty to write
- *     nothing
+ * @param prefix the prefix of the logical decoding message that the canary writes to mark the position; if the prefix is empty, the canary writes no message and uses the current end of the WAL as the position
  * @param kafka how to check that message's arrival in Kafka; null to check only the slot
  */
 public record CanaryConfig(
@@ -27,7 +26,7 @@ public record CanaryConfig(
    * Says where the canary's messages arrive in Kafka. Reading them needs {@code kafka-clients} in
    * the directory {@code lib/} beside the monitor's jar.
    *
-   * @param propertiesFile settings of the consumer
+   * @param propertiesFile the file with the settings of the Kafka consumer that reads the messages
    * @param topic topic of the messages
    */
   public record Kafka(Path propertiesFile, String topic) {}

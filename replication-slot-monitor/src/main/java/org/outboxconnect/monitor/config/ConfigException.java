@@ -11,9 +11,9 @@ public final class ConfigException extends RuntimeException {
   private final transient List<ConfigProblem> problems;
 
   /**
-   * Lists all problems, one per line.
+   * Creates an exception whose message lists all problems, one per line.
    *
-   * @param problems at least one
+   * @param problems the problems, of which there must be at least one
    */
   public ConfigException(List<ConfigProblem> problems) {
     super(message(problems));

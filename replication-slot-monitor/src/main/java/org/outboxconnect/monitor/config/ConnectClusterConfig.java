@@ -7,13 +7,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One cluster of Kafka Connect.
+ * The monitor's settings for one Kafka Connect cluster.
  *
- * @param name the value of the label {@code connect_cluster}; unique
+ * @param name the cluster's unique name, which is the value of the metric label {@code connect_cluster}
  * @param urls REST interfaces of its workers, tried in order
  * @param login for HTTP basic authentication; null for none
  * @param connectors the connectors that read from slots
- * @param restart what to do about failed tasks; null to do nothing
+ * @param restart the policy for restarting failed tasks; null if the monitor restarts no task
  * @param discoverFor the database servers whose connectors the monitor discovers by itself; empty
  *     to monitor only those listed in {@code connectors}
  */
@@ -45,8 +45,8 @@ public record ConnectClusterConfig(
   /**
    * User of the REST interface.
    *
-   * @param user name
-   * @param password read for each request, so that rotating it needs no restart
+   * @param user the user name
+   * @param password supplies the password; it is called for each request, so that the password can be rotated without restarting the monitor
    */
   public record Login(String user, Supplier<String> password) {}
 

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.outboxconnect.monitor.file.FileTrouble;
 
 /**
- * A secret in a file. It is read on each use, so that rotating it needs no restart. One trailing
+ * Supplies a secret that is stored in a file. The file is read on each use, so that the secret can be rotated without restarting the monitor. One trailing
  * line break is ignored.
  *
  * @param setting the setting that names the file

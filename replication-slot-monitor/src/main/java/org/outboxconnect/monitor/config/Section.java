@@ -17,9 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.outboxconnect.contract.internal.Nearest;
 
 /**
- * One group of settings. Reading a key also declares it: its syntax, default, description and
- * environment variable. A key that no reader asks for is reported as unknown. An invalid value is
- * reported and replaced by a placeholder, so that one pass finds all problems.
+ * Reads one group of settings, such as {@code thresholds}, from the YAML file and the environment variables. The call that reads a key also declares that key, with its syntax, default, description and environment variable. A key in the file that the monitor's code never reads is reported as unknown. An invalid value is reported and replaced by a placeholder value, so that reading can continue and find all problems at once.
  */
 final class Section {
 
@@ -66,7 +64,7 @@ final class Section {
     return input.environment;
   }
 
-  /** Returns whether the file or a variable sets the key, or anything below it. */
+  /** Returns whether the YAML file or an environment variable sets the key, or a setting that is nested in the key. */
   boolean has(String key) {
     return tree.containsKey(key) || hasVariables(variable(key));
   }
@@ -98,7 +96,7 @@ final class Section {
     return parse(key, tree.containsKey(key) ? tree.get(key) : fallback, syntax);
   }
 
-  /** Reads a list of values. A null {@code fallback} requires at least one. */
+  /** Reads a list of values. {@code fallback} is the default list. If it is null, the key has no default, and the user must set at least one value. */
   <T> List<T> values(
       String key, ValueSyntax<T> syntax, @Nullable List<String> fallback, String description) {
     String shown = fallback == null ? "required" : "`" + fallback + "`";
@@ -113,7 +111,7 @@ final class Section {
   }
 
   /**
-   * Reads a secret from {@code key} or {@code key-file}. An environment variable for either key
+   * Reads a secret that is given either directly, for example in the key {@code password}, or in a file that a second key names, for example {@code password-file}. An environment variable for either key
    * overrides both keys in the YAML file.
    */
   <T> @Nullable Supplier<T> secret(String key, ValueSyntax<T> syntax, String description) {
@@ -186,8 +184,7 @@ final class Section {
   }
 
   /**
-   * Returns the items of a list in the YAML file, followed by an empty item for each further index
-   * that only environment variables set.
+   * Returns the items of a list in the YAML file, followed by an empty item for each further list index that occurs only in the names of environment variables. Those variables supply the item's values when the item is read.
    */
   private List<?> items(String key) {
     Object node = tree.get(key);
@@ -215,8 +212,7 @@ final class Section {
   }
 
   /**
-   * Reports a problem if the first value exceeds the second. The problem names the first key if the
-   * user has set it, and the second key if not.
+   * Reports a problem if {@code low} exceeds {@code high}. The problem is reported for {@code lowKey} if the user has set that key, and for {@code highKey} if {@code low} is only a default.
    */
   <T extends Comparable<T>> void requireOrder(String lowKey, T low, String highKey, T high) {
     if (isValid(lowKey) && isValid(highKey) && low.compareTo(high) > 0) {
@@ -270,8 +266,7 @@ final class Section {
   }
 
   /**
-   * Whether a YAML node has no content. A key whose lines are all commented out has an empty string
-   * as its value.
+   * Whether a YAML node has no content. The empty string counts as no content, because that is the value of a key whose nested lines are all commented out.
    */
   static boolean isEmpty(@Nullable Object node) {
     return node == null || node.equals("") || node.equals(List.of());

@@ -7,8 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which slots of a server to show. A slot is shown if it is expected, or if a pattern of {@code
- * include} matches its whole name and none of {@code exclude} does.
+ * Selects the slots of a server that the monitor shows. A slot that is listed in {@code expected} is always shown. Any other slot is shown if a pattern in {@code include} matches its whole name, and no pattern in {@code exclude} does.
  *
  * @param include patterns in which {@code *} stands for any characters
  * @param exclude patterns of the same form
@@ -16,7 +15,7 @@ import java.util.stream.Stream;
  */
 public record SlotSelection(List<String> include, List<String> exclude, Set<String> expected) {
 
-  /** Every slot, none of them expected. */
+  /** Selects every slot, and does not require any particular slot to exist. */
   public static final SlotSelection ALL = new SlotSelection(List.of("*"), List.of(), Set.of());
 
   /** Copies the collections. */

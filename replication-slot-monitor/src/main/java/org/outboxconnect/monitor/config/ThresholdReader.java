@@ -6,8 +6,7 @@ import java.util.List;
 import org.outboxconnect.monitor.verdict.Thresholds;
 
 /**
- * Reads the configuration keys below {@code thresholds}. Each call that reads a key also declares
- * the key's syntax and documentation.
+ * Reads the configuration keys below {@code thresholds}. Each call of {@link Section#value} reads one key, and also declares that key's syntax and its text for the reference documentation.
  */
 final class ThresholdReader {
 

@@ -9,9 +9,8 @@ import org.outboxconnect.monitor.verdict.Severity;
  * Where alerts are posted.
  *
  * @param name the webhook's unique name in logs and metrics
- * @param url the endpoint, which is read for each request; it is a secret, because it often holds a
- *     token
- * @param format of the body
+ * @param url supplies the webhook's URL, and is called for each request; the URL is treated as a secret, because it often contains a token
+ * @param format the format of the request body
  * @param minimum the lowest severity that is sent
  * @param repeatInterval after how long an alert that persists is sent again
  * @param headroomAlerts when the webhook receives the alerts about the headroom of a slot, which is
@@ -31,9 +30,9 @@ public record WebhookConfig(
     this(name, url, format, minimum, repeatInterval, HeadroomMode.AUTO);
   }
 
-  /** When a webhook receives the headroom alerts, which the Prometheus rules also raise. */
+  /** Decides when a webhook receives the headroom alerts. The Prometheus alerting rules raise the same alerts from the monitor's metrics. */
   public enum HeadroomMode {
-    /** Only while nothing scrapes the metrics. */
+    /** The webhook receives new headroom alerts only while nothing scrapes the monitor's metrics. */
     AUTO,
     ALWAYS,
     NEVER
@@ -41,9 +40,9 @@ public record WebhookConfig(
 
   /** Format of the body. */
   public enum Format {
-    /** An object with the full status, as in {@code /api/v1/slots}. */
+    /** A JSON object with the alert and the full status of its slot or outbox. The status has the same form as in the monitor's endpoint {@code /api/v1/slots}. */
     JSON,
-    /** An object with the member {@code text}, as Slack, Mattermost and others take it. */
+    /** A JSON object with the field {@code text}, which is the format that Slack, Mattermost and other chat services accept. */
     SLACK
   }
 }

@@ -29,9 +29,7 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 
 /**
- * Reads a YAML file into maps, lists and strings, within limits on size and depth. Aliases are
- * rejected because they can expand without bound. Anchors and tags are rejected too, because what
- * looks like one is usually an unquoted password that starts with {@code &} or {@code !}.
+ * Reads a YAML file into maps, lists and strings, within limits on size and depth. YAML aliases are rejected because they can expand without bound. Anchors and tags are rejected too, because an apparent anchor or tag is usually an unquoted password that starts with {@code &} or {@code !}.
  */
 final class YamlFile {
 
@@ -87,11 +85,9 @@ final class YamlFile {
     LoadSettings settings =
         LoadSettings.builder()
             .setSchema(new FailsafeSchema())
-            .setTagConstructors(
-                Map.of(
-                    Tag.NULL,
-                    nothing ->
-                        "")) // Read null as "", because FailsafeSchema cannot construct null.
+            // Read a YAML null as the empty string. FailsafeSchema supports only strings, lists and
+            // maps, and cannot construct null.
+            .setTagConstructors(Map.of(Tag.NULL, nothing -> ""))
             .setMaxAliasesForCollections(0)
             .setAllowDuplicateKeys(false)
             .build();
@@ -143,9 +139,9 @@ final class YamlFile {
   }
 
   private static String at(YamlEngineException failure, String text) {
-    if (failure
-        instanceof
-        ReaderException unprintable) { // It has only an offset, so compute line and column.
+    if (failure instanceof ReaderException unprintable) {
+      // A ReaderException gives only the position of the invalid character in the whole text, so
+      // compute the line and the column from that position.
       String before = text.substring(0, Math.min(unprintable.getPosition(), text.length()));
       long line = before.chars().filter(letter -> letter == '\n').count() + 1;
       return " at line %d, column %d".formatted(line, before.length() - before.lastIndexOf('\n'));

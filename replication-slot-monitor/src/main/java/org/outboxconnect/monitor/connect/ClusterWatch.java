@@ -34,7 +34,7 @@ import org.outboxconnect.monitor.status.ConnectorStatus;
 import org.outboxconnect.monitor.thread.SmallThreads;
 
 /**
- * Polls one Connect cluster on its own thread, so that a hanging worker delays no database poll.
+ * Polls the connectors of one Kafka Connect cluster. The requests run on a separate thread, so that a worker that hangs does not delay the monitor's polls of the databases.
  * Thread-safe.
  */
 final class ClusterWatch implements AutoCloseable {
@@ -62,8 +62,7 @@ final class ClusterWatch implements AutoCloseable {
    *
    * @param slot the connector's slot as named in the monitor's configuration; if that names none,
    *     the slot from the connector's own settings
-   * @param earlierOffset the offset that an earlier poll read, if this poll did not request the
-   *     offset; it is used only for display
+   * @param earlierOffset the connector's offset from an earlier poll, which is used only for display; it is set only if this poll did not request the offset, because {@link OffsetSchedule} found that no request was due
    * @param isAbsent whether the cluster has no connector of this name
    * @param started {@link System#nanoTime} before the first request
    * @param ended {@link System#nanoTime} after the last request
@@ -78,8 +77,7 @@ final class ClusterWatch implements AutoCloseable {
       long ended) {
 
     /**
-     * Returns the reading for display. If this poll did not request the offset, the result has the
-     * offset from an earlier poll.
+     * Returns the connector's state as it is displayed to users. If this poll did not request the connector's offset, the offset from an earlier poll is filled in.
      */
     Reading<ConnectSample> shown() {
       Lsn offset = earlierOffset;
@@ -120,7 +118,7 @@ final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * Stores the newest sample of a database server. The next poll of that server's connectors
+   * Stores the newest sample of a database server, which is the data that one poll has read from that server. The next poll of that server's connectors
    * compares their offsets with the slots in this sample.
    */
   void compareWith(String server, ServerSample sample) {
@@ -164,8 +162,7 @@ final class ClusterWatch implements AutoCloseable {
       found = Discovery.of(listing, config, matches);
     }
     worker = probe.url();
-    // If all connectors have been deleted, keep watching them until other connectors are found, so
-    // that the monitor's advice can name the deleted connectors.
+    // Replace the list of watched connectors, unless all of them have been deleted and no other connector was found. In that case the old list stays, so that the monitor's advice can name the deleted connectors.
     if (!found.foundNone() || watched.connectors().isEmpty()) {
       watched = found;
     }
@@ -232,12 +229,14 @@ final class ClusterWatch implements AutoCloseable {
   private static <T> Reading<T> guarded(Supplier<Reading<T>> request) {
     try {
       return request.get();
-    } catch (RuntimeException failure) { // for example, an unreadable password file
+    } catch (RuntimeException failure) {
+      // Report the exception as a failed request. One possible cause is that the file with the
+      // password for the REST API cannot be read.
       return Reading.unknown(Reason.FAILED, "the request failed: " + failure);
     }
   }
 
-  /** The newest results of a server's connectors, except for stale ones. */
+  /** Returns the newest result of each connector of a server. Results that are older than {@code maxAge} are left out. */
   Stream<Result> results(String server) {
     return connectors(server)
         .flatMap(connector -> Stream.ofNullable(results.get(connector.name())))

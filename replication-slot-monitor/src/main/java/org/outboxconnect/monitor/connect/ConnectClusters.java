@@ -37,9 +37,11 @@ public final class ConnectClusters implements AutoCloseable {
             new LinkedBlockingQueue<>(),
             new SmallThreads("outbox-monitor-connect"),
             new ThreadPoolExecutor
-                // Drops the tasks that the HttpClient still submits shortly after close().
+                // This policy silently drops the tasks that the HttpClient still submits to the executor shortly after close().
                 .DiscardPolicy());
-    if (configs.isEmpty()) { // create no HttpClient, because it would start a thread at once
+    if (configs.isEmpty()) {
+      // No cluster is configured, so do not create an HttpClient. It would start a thread at once,
+      // even though it is never used.
       this.clusters = List.of();
     } else {
       HttpClient http = http(client);
@@ -49,7 +51,7 @@ public final class ConnectClusters implements AutoCloseable {
   }
 
   /**
-   * Creates the clusters without sending a request.
+   * Prepares to poll the given clusters. This method does not send any request yet.
    *
    * @param configs the clusters
    * @param pollInterval time between two polls of a server

@@ -10,7 +10,7 @@ import org.outboxconnect.contract.internal.connector.ConnectorModel;
 import org.outboxconnect.monitor.sample.Capture;
 import org.outboxconnect.monitor.sample.Lsn;
 
-/** What the monitor needs of a connector's settings. It keeps only keys that hold no secret. */
+/** The part of a connector's configuration that the monitor needs. None of the settings in this record holds a secret. */
 record ConnectorSettings(ConnectorModel model) {
 
   static final ConnectorSettings UNKNOWN = new ConnectorSettings(Json.EMPTY);
@@ -45,8 +45,7 @@ record ConnectorSettings(ConnectorModel model) {
   }
 
   /**
-   * Whether both connectors name the same slot, host and port, compared as text. The class is
-   * ignored, because connectors of different classes compete for a slot too.
+   * Whether both connectors name the same slot, host and port, compared as text. The setting {@code connector.class} is ignored, because connectors of different classes compete for a slot too.
    */
   boolean hasSameSlotAs(ConnectorSettings other) {
     return !model.slot().isEmpty()
@@ -56,7 +55,7 @@ record ConnectorSettings(ConnectorModel model) {
 
   /**
    * Whether the connector confirms to its slot only the LSNs that Connect has stored as offsets.
-   * With Debezium's other flush modes, the slot may be ahead of the offsets.
+   * This holds for {@code OutboxCdcSource}, and for Debezium with the default values of {@code lsn.flush.mode} and {@code flush.lsn.source}. With other values, the slot does not follow the offsets, and may be ahead of them.
    */
   boolean confirmsByOffsets() {
     return model.kind() == ConnectorModel.Kind.CDC
@@ -65,23 +64,23 @@ record ConnectorSettings(ConnectorModel model) {
             && !model.setting("flush.lsn.source", "true").equalsIgnoreCase("false"));
   }
 
-  /** Returns the LSN up to which the connector may confirm, given its {@code /offsets} response. */
+  /** Extracts the connector's stored offset from the response of Kafka Connect's {@code /offsets} endpoint. That offset is the highest LSN that the connector may confirm to its slot. */
   Optional<Lsn> committed(Json response) {
     List<Json> partitions = response.get("offsets").elements();
     return partitions.stream()
         .filter(
             each ->
                 model.resumesFrom(each.get("partition").get("server").text(), partitions.size()))
-        // Take the LSN of the newest commit or, before the first commit, of the newest change.
+        // Prefer lsn_commit, the LSN of the newest commit that the connector has read. Before the first commit, use lsn_proc, the LSN of the newest change.
         .flatMap(each -> Stream.of("lsn_commit", "lsn_proc").map(each.get("offset")::number))
-        // 0 is not a WAL position. OutboxCdcSource stores it for its first fallback rows.
+        // Skip 0, which is not a WAL position. A missing field reads as 0, and OutboxCdcSource also stores 0 as the offset of the first fallback rows that it publishes.
         .filter(lsn -> lsn > 0)
         .findFirst()
         .map(Lsn::new);
   }
 
   /**
-   * The settings that decide what a {@code PostgresConnector} captures; null for any other
+   * The settings that decide what Debezium's {@code PostgresConnector} captures; null for any other
    * connector.
    */
   @Nullable Capture capture() {

@@ -21,10 +21,7 @@ import org.outboxconnect.monitor.sample.Reading.Reason;
 
 /**
  * The connectors of a Connect cluster that were found to read the monitored databases. A connector
- * belongs to a database only if its settings name the same host, port and database. An equal slot
- * name or configuration placeholder is not enough, because other services on a shared cluster use
- * the same slot names and placeholders. The connector of a one-table setup can also be identified
- * by its offset.
+ * belongs to a database only if its settings name the same host, port and database. A matching slot name or placeholder, such as {@code ${env:DB_HOST}}, is not enough, because other services on a shared cluster use the same slot names and placeholders. As an exception, {@link OffsetMatches} can identify the connector of a one-table setup by comparing the connector's offset with the server's WAL positions.
  *
  * @param connectors the connectors that certainly belong to a monitored database
  * @param problem why the list may be incomplete; null if it is complete
@@ -70,7 +67,9 @@ record Discovery(
         if (matches.contains(server.name(), name, settings)) {
           found.putIfAbsent(name, new Connector(name, server.name(), null));
         } else if (url.addresses().stream().noneMatch(address -> mayUse(settings, address))) {
-          otherAddress.add(name); // It reads another server, or knows this server by another name.
+          // The connector's address differs from this server's address. Either the connector reads
+          // another server, or it reaches this server under another name.
+          otherAddress.add(name);
         } else if (ConnectorModel.isReference(
                 settings.host() + settings.port() + settings.database())
             || (!local && LOOPBACK.matcher(settings.host()).matches())) {

@@ -7,7 +7,7 @@ import org.outboxconnect.contract.internal.Backoff;
 import org.outboxconnect.monitor.config.ConnectClusterConfig.Restart;
 import org.outboxconnect.monitor.sample.ConnectSample;
 
-/** When to restart one task. The time to wait doubles with each attempt. Not thread-safe. */
+/** Decides when to restart one failed Kafka Connect task. The backoff before a restart doubles with each attempt. Not thread-safe. */
 final class RestartPlan {
 
   private final Restart policy;
@@ -22,7 +22,7 @@ final class RestartPlan {
     WAIT,
     /** Restart the task, then call {@link RestartPlan#restarted}. */
     RESTART,
-    /** Stop restarting the task; returned only once. */
+    /** Stop restarting the task, because all attempts are used up. This step is returned only once, and later polls of the failed task return {@link #WAIT}. */
     GIVE_UP
   }
 

@@ -19,10 +19,10 @@ import org.outboxconnect.monitor.sample.ServerSample;
 import org.outboxconnect.monitor.verdict.SlotAssessment;
 import org.outboxconnect.monitor.verdict.Verdict;
 
-/** The connectors of one server. For use by the thread that polls that server. */
+/** Polls the Kafka Connect connectors that read from one database server, and restarts their failed tasks. Only the thread that polls that server may use this class. */
 public final class SlotConnectors {
 
-  /** How long a poll waits for Kafka Connect. A later response appears in the next poll. */
+  /** How long a poll waits for Kafka Connect. If the response takes longer, the next poll uses it. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private final String server;
@@ -42,9 +42,7 @@ public final class SlotConnectors {
   }
 
   /**
-   * Polls the connectors like {@link #read()}. It first passes on the server's newest sample, so
-   * that a connector whose settings do not show its database can be identified by comparing its
-   * offset with the sample's slots.
+   * Polls the connectors like {@link #read()}. This method first gives each {@link ClusterWatch} the sample, which is the data that was just read from the database server. If a connector's settings do not show its database, the {@code ClusterWatch} can then identify the connector by comparing its offset with the slots in the sample.
    */
   public Map<String, ConnectSample> read(ServerSample sample) {
     clusters.forEach(cluster -> cluster.compareWith(server, sample));
@@ -54,9 +52,7 @@ public final class SlotConnectors {
   /**
    * Polls the connectors, and waits at most three seconds.
    *
-   * @return the connectors' samples that are not stale, by slot name. A sample that was requested
-   *     before this call is returned without its offset, because the slot may have advanced since
-   *     then.
+   * @return the polled state of each connector, by slot name. A state that is more than three poll intervals old is left out. A state that was requested before this call is returned without the connector's offset, because the slot may have advanced since then, and would wrongly appear to be ahead of that offset.
    */
   public Map<String, ConnectSample> read() {
     slotsRead = System.nanoTime();
@@ -96,9 +92,9 @@ public final class SlotConnectors {
   }
 
   /**
-   * Restarts failed tasks where that is enabled, due and safe.
+   * Restarts the connectors' failed tasks if restarts are enabled, the backoff has passed, and a restart cannot skip events.
    *
-   * @param slots the assessments of the newest poll
+   * @param slots the monitor's assessment of each slot in the newest poll, which shows whether a restart could skip events
    */
   public void judged(List<SlotAssessment> slots) {
     for (ClusterWatch cluster : clusters) {

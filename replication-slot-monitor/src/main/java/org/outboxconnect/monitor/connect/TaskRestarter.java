@@ -17,8 +17,7 @@ import org.outboxconnect.monitor.sample.Reading;
 
 /**
  * Restarts the failed tasks of one cluster, with exponential backoff and a limit on consecutive
- * attempts. A task whose slot is lost, missing or ahead of its offsets is never restarted: it would
- * resume at a later LSN and silently skip events, whereas the failure is visible.
+ * attempts. A task is never restarted if its slot is lost, missing or ahead of the connector's offsets. After a restart, such a task would resume at a later LSN and silently skip events. If the task stays failed, operators can see the problem.
  *
  * <p>Not thread-safe, except for {@link #restarts}.
  */
@@ -39,15 +38,15 @@ final class TaskRestarter {
     this.rest = rest;
   }
 
-  /** Restarts that Connect has accepted, since the monitor started. */
+  /** Returns how many restarts of this connector's tasks Kafka Connect has accepted since the monitor started. */
   long restarts(String connector) {
     return restarts.getOrDefault(connector, 0L);
   }
 
   /**
-   * Restarts the failed tasks that are due.
+   * Restarts those failed tasks of a connector whose backoff has passed.
    *
-   * @param sample the connector's latest sample
+   * @param sample the state of the connector and its tasks at the latest poll
    * @param objection why none of its tasks may be restarted; empty if they may
    * @param now the current time by the monitor's clock
    */

@@ -18,8 +18,7 @@ import org.outboxconnect.monitor.sample.ConnectSample.Task;
  * scheduled.rebalance.max.delay.ms}, five minutes by default. This class therefore queries the
  * worker directly.
  *
- * <p>A worker that does not respond counts as dead only if it is in the monitor's configuration or
- * has responded before, because workers may advertise addresses that the monitor cannot reach. Not
+ * <p>A worker that does not respond counts as dead only if it is in the monitor's configuration or has responded before. Any other worker may be alive, but advertise an address that the monitor cannot reach. Not
  * thread-safe.
  */
 final class WorkerLiveness {
@@ -61,7 +60,8 @@ final class WorkerLiveness {
 
   private void remember(String worker) {
     if (reachable.size() >= MOST) {
-      reachable.clear(); // bounds memory use if worker addresses keep changing
+      // Empty the set, so that it cannot grow without limit if worker addresses keep changing.
+      reachable.clear();
     }
     reachable.add(worker);
   }

@@ -23,11 +23,9 @@ import org.outboxconnect.monitor.thread.SmallThreads;
 /**
  * Serves the status page, metrics, JSON and health checks over HTTP. Every response is built from
  * the results of the latest polls, which the {@link StatusBoard} supplies, so no request queries a
- * database. Thread-safe. It holds its address from {@link #bind}, and serves from {@link #serve}
- * until {@link #close}.
+ * database. Thread-safe. The server starts in two steps: {@link #bind} reserves the address, and {@link #serve} starts to answer requests. {@link #close} stops the server.
  *
- * <p>It has no authentication or encryption: responses contain names and figures, never rows or
- * secrets. Put a proxy in front of it if those must be protected.
+ * <p>The server has no authentication or encryption. Its responses contain names and measurements, but never table rows or secrets. If the names and measurements must be protected, put a proxy in front of the server.
  */
 public final class MonitorServer implements AutoCloseable {
 
@@ -78,7 +76,7 @@ public final class MonitorServer implements AutoCloseable {
   }
 
   /**
-   * Starts serving and registers the board's metrics. Call it once.
+   * Starts to answer requests, and registers the metrics that are computed from the board's status. Call this method only once.
    *
    * @param board supplies the status for each request
    * @param alive whether the monitor is polling; called for each request
@@ -139,7 +137,7 @@ public final class MonitorServer implements AutoCloseable {
     return new Response(Response.OK, Response.JSON, out -> StatusJson.writeSlots(status, out));
   }
 
-  /** A small pool with a short queue. Excess requests are rejected by closing their connection. */
+  /** Creates the thread pool that handles HTTP requests. The pool is small and has a short queue. Excess requests are rejected by closing their connection. */
   private static ExecutorService threads() {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(

@@ -10,7 +10,7 @@ import java.io.OutputStream;
  *
  * @param status status code
  * @param contentType media type with charset
- * @param body writes the body; isn't called for {@code HEAD}
+ * @param body writes the body; it is not called for a {@code HEAD} request
  */
 record Response(int status, String contentType, Body body) {
 
